@@ -2,7 +2,7 @@
 /*
  * The effective configuration: the values that Pacemaker uses now, after it has applied templates,
  * inheritance, defaults, references, scores and rules. The program redis-ha-cib computes it with
- * Pacemaker's libraries (evaluator.h), in about the time of one call of cibadmin:
+ * Pacemaker's libraries (evaluator.c), in about the time of one call of cibadmin:
  *
  *     <configuration local-node="n1" time-dependent="false">
  *       <property VALUE/>                    A cluster property that is set

@@ -2,7 +2,7 @@
 /*
  * Builds the effective configuration. The CIB supplies its structure, and Pacemaker every value.
  */
-#include "lib/pacemaker/evaluator.h"
+#include "lib/pacemaker/evaluator_private.h"
 
 #include "lib/base/str.h"
 

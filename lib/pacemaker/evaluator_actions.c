@@ -5,7 +5,7 @@
  * the operation's XML attributes, its meta attributes, and the operation defaults.
  * tests/unit/test_effective.c compares the results with the actions that the scheduler plans.
  */
-#include "lib/pacemaker/evaluator.h"
+#include "lib/pacemaker/evaluator_private.h"
 
 #include "lib/base/str.h"
 #include <limits.h>

@@ -8,7 +8,7 @@
 
 #include "lib/base/str.h"
 #include "lib/pacemaker/effective.h"
-#include "lib/pacemaker/evaluator.h"
+#include "lib/pacemaker/evaluator_private.h"
 #include <crm/cib.h>
 #include <errno.h>
 #include <libxml/xpath.h>

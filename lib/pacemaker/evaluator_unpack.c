@@ -5,7 +5,7 @@
  * imaginary node, on which every primitive has started.
  */
 #include "lib/base/str.h"
-#include "lib/pacemaker/evaluator.h"
+#include "lib/pacemaker/evaluator_private.h"
 
 /* This is the name of that node, and of the agent in its history. */
 #define IMAGINARY      "redis-ha-imaginary"

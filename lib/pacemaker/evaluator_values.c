@@ -2,7 +2,7 @@
 /*
  * Reads and writes XML elements, and has Pacemaker evaluate sets of values and parse each value.
  */
-#include "lib/pacemaker/evaluator.h"
+#include "lib/pacemaker/evaluator_private.h"
 
 #include "lib/base/str.h"
 #include "lib/corosync/nodes.h"

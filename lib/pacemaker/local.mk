@@ -14,9 +14,10 @@ lib_librha_a_SOURCES += \
 
 resident_PROGRAMS += lib/pacemaker/redis-ha-cib
 lib_pacemaker_redis_ha_cib_SOURCES = \
-	%D%/evaluator.c %D%/evaluator.h \
+	%D%/evaluator.c \
 	%D%/evaluator_actions.c \
 	%D%/evaluator_main.c \
+	%D%/evaluator_private.h \
 	%D%/evaluator_unpack.c \
 	%D%/evaluator_values.c
 lib_pacemaker_redis_ha_cib_LDADD = $(LDADD) $(SCHEDULER_LIBS)

@@ -4,8 +4,8 @@
  * effective.h describes. They use only what is public in all of Pacemaker 2.1.5 to 3.0. The program
  * exits after one answer, and does not free its documents.
  */
-#ifndef RHA_LIB_PACEMAKER_EVALUATOR_H
-#define RHA_LIB_PACEMAKER_EVALUATOR_H
+#ifndef RHA_LIB_PACEMAKER_EVALUATOR_PRIVATE_H
+#define RHA_LIB_PACEMAKER_EVALUATOR_PRIVATE_H
 
 #include "lib/pacemaker/private.h"
 #include <crm/crm.h>
