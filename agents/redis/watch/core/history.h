@@ -124,8 +124,14 @@ static inline const struct history_member *history_of(const struct history *hist
 }
 
 /* Returns the details of the protocol's newest timeline. They are all zero if there are none. */
-const struct promotion_details *history_newest(const struct history *history,
-                                               const struct protocol *protocol);
+static inline const struct promotion_details *history_newest(const struct history *history,
+                                                             const struct protocol *protocol)
+{
+    static const struct promotion_details none;
+    size_t count = protocol->file.loaded ? protocol->record.timeline_count : 0;
+
+    return count ? &history->record.epochs[count - 1].promotion : &none;
+}
 
 /* Returns the member that accepts writes according to its last message, or NULL. */
 const struct protocol_member *history_writable_member(const struct history *history,
