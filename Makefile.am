@@ -107,8 +107,8 @@ clean-local:
 AM_DISTCHECK_CONFIGURE_FLAGS = --with-ocf-root='$$dc_install_base/lib/ocf'
 
 # Releases include all tests, examples and documents, but no Python or build artifacts.
-EXTRA_DIST = .ci .clang-format .clang-tidy .github autogen.sh crm-examples debian docs mkdocs.yml \
-	pyproject.toml quickstart rpm tests
+EXTRA_DIST = .ci .clang-format .clang-tidy .github autogen.sh crm-examples debian docs m4/find-compiler \
+	mkdocs.yml pyproject.toml quickstart rpm tests
 dist-hook:
 	cd '$(srcdir)' && find agents lib -name README.md -exec cp --parents -t '$(abs_builddir)/$(distdir)' {} +
 	find '$(distdir)' -depth \( -name __pycache__ -o -name .pytest_cache -o -name .deps -o -name .dirstamp \
@@ -120,6 +120,6 @@ dist-hook:
 deb: distdir
 	rm -rf deb && $(MKDIR_P) deb && mv '$(distdir)' deb/source
 	cd deb/source && rm -rf aclocal.m4 build-aux config.h.in configure Makefile.in
-	unset DESTDIR MAKEFLAGS MAKELEVEL MFLAGS && deb/source/debian/build '$(VERSION)' '$(abs_srcdir)'
+	unset DESTDIR MAKEFLAGS MAKELEVEL MFLAGS && CC='$(CC)' deb/source/debian/build '$(VERSION)' '$(abs_srcdir)'
 	mv deb/redis-ha-agents_*.deb . && rm -rf deb
 .PHONY: deb

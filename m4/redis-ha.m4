@@ -1,19 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Macros that check for the compiler, the required libraries and supported compiler flags.
 
-# RHA_CC_IS_SUPPORTED(COMPILER) is a shell command that succeeds for GCC 16, Clang 22 and later.
-AC_DEFUN([RHA_CC_IS_SUPPORTED],
-    [printf '%s\n' '@%:@if __GNUC__ < 16 && __clang_major__ < 22' '@%:@error too old' '@%:@endif' |
-        $1 -E -x c - >/dev/null 2>&AS_MESSAGE_LOG_FD])
-
 # Uses $CC, or else the first supported compiler. The default one of Debian 12 and 13 is too old.
 AC_DEFUN([RHA_PROG_CC],
-    [for rha_cc in gcc gcc-16 clang clang-22 cc; do
-         AS_IF([RHA_CC_IS_SUPPORTED([$rha_cc])], [break])
-     done
-     AC_PROG_CC([$rha_cc gcc])
-     AS_IF([RHA_CC_IS_SUPPORTED([$CC])], [],
-        [AC_MSG_ERROR([$CC is too old; C23 needs GCC 16 or Clang 22: apt-get install clang-22 (Debian), dnf install clang (RHEL), and unset CC])])])
+    [AS_IF([rha_cc=`CC=$CC "$srcdir/m4/find-compiler"`], [],
+        [AC_MSG_ERROR([${CC:-the compiler} is not GCC 16, Clang 22 or later: apt-get install clang-22 (Debian), dnf install clang (Fedora)${CC:+; then unset CC}])])
+     AC_PROG_CC([$rha_cc])])
 
 # RHA_REQUIRE(VARIABLE, PKG-CONFIG MODULE, DEBIAN PACKAGE, FEDORA PACKAGE)
 AC_DEFUN([RHA_REQUIRE],
@@ -79,7 +71,7 @@ AC_DEFUN([RHA_COMPILER_FLAGS],
              AS_VAR_APPEND([RHA_LDFLAGS], [" $rha_sanitize"])
              SIM_CFLAGS=$RHA_CFLAGS
              SIM_LDFLAGS=$RHA_LDFLAGS],
-            [AC_MSG_ERROR([--enable-sanitizers: $CC does not support them: apt-get install gcc (Debian), dnf install libasan libubsan (Fedora)])])],
+            [AC_MSG_ERROR([--enable-sanitizers: $CC does not support them: apt-get install libclang-rt-22-dev (Debian), dnf install compiler-rt libasan libubsan (Fedora)])])],
         [RHA_ADD_IF_CC([RHA_CFLAGS], [-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3])
          RHA_ADD_IF_CC([RHA_CFLAGS], [-fstack-protector-strong])
          RHA_ADD_IF_CC([RHA_CFLAGS], [-fstack-clash-protection])

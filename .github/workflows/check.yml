@@ -30,7 +30,7 @@ jobs:
         run: |
           apt-get update
           apt-get install --yes --no-install-recommends ca-certificates git \
-            gcc libc6-dev make autoconf automake pkgconf libqb-dev libcpg-dev libquorum-dev \
+            clang-22 binutils libc6-dev make autoconf automake pkgconf libqb-dev libcpg-dev libquorum-dev \
             libcmap-dev libvotequorum-dev pacemaker-dev libxml2-dev libhiredis-dev libevent-dev libseccomp-dev libssl-dev \
             libjansson-dev \
             libcmocka-dev redis-server redis-sentinel haproxy openssl pacemaker-cli-utils python3

@@ -18,6 +18,7 @@ from pathlib import Path
 
 import pytest
 
+from compiler import shared_library
 from gate_kit import HOST, NOBODY
 from observer.resp import Connection, fields
 from ocf import resident_path
@@ -39,9 +40,7 @@ class Node:
         self.log.write_text("0\n")
         self.log.chmod(0o666)
         library = directory / "recorded_fsync.so"
-        subprocess.run(
-            ["cc", "-shared", "-fPIC", "-o", library, Path(__file__).with_name("recorded_fsync.c")], check=True
-        )
+        shared_library(library, Path(__file__).with_name("recorded_fsync.c"))
         environment = {
             "LD_PRELOAD": str(library),
             "SYNCED_LOG": str(self.log),

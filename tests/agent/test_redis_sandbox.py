@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 import ocf
+from compiler import shared_library
 from redis_kit import promoted, run_selfcheck
 from valkey import SERVER
 
@@ -115,7 +116,7 @@ os.execv(sys.argv[2], sys.argv[2:])
 @pytest.fixture
 def module(directory):
     path = directory / "intruder.so"
-    subprocess.run(["cc", "-w", "-shared", "-fPIC", "-o", path, "-xc", "-"], input=MODULE, text=True, check=True)
+    shared_library(path, MODULE, "-w")
     return path
 
 

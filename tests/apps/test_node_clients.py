@@ -7,7 +7,7 @@ from apps.applications import PROGRAMS, SENTINEL, VIRTUAL_IP, Application
 from apps.campaign import Campaign, table
 from apps.systems import endpoint_of
 
-# The npm packages that run the settings of each framework. tests/prepare has their versions.
+# The npm packages that run the settings of each framework. package.json has their versions.
 PACKAGES = {
     "ioredis": ("ioredis", "ioredis-5", "iovalkey"),
     "node-redis": ("redis", "redis-5"),

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Checks that a clean copy of the source builds without warnings, with gcc and clang, and as a
-release.
+"""Checks that a clean copy of the source builds without warnings, with the compiler that configure
+chooses and with Clang, and as a release.
 
 distcheck creates the release archive, builds it from a read-only source tree, runs one unit test,
 and verifies that uninstalling leaves nothing behind.
@@ -41,19 +41,17 @@ def steps(directory, *commands, **environment):
     return []
 
 
-def shell(directory, compiler, *commands, **environment):
+def shell(directory, *commands, **environment):
     """Runs shell commands exactly as documented.
 
     -Werror and parallel builds are enabled through the environment, with CONFIG_SITE and MAKEFLAGS.
     """
-    tools.need(compiler, compiler)
     site = directory / "config.site"
     site.write_text("enable_werror=yes\n")
     return steps(
         directory,
         *[["sh", "-c", documents.without_sudo(command)] for command in commands],
         CONFIG_SITE=str(site),
-        CC=compiler,
         MAKEFLAGS=f"-j{os.cpu_count()}",
         **environment,
     )
@@ -64,7 +62,7 @@ def files_under(directory):
 
 
 def as_documented():
-    """Builds, installs and uninstalls with gcc, using the documented commands."""
+    """Builds, installs and uninstalls, using the documented commands."""
     commands = documents.commands(GUIDE, "Building and testing")
     with copy() as top:
         root = top / "installed"
@@ -78,22 +76,23 @@ def as_documented():
                 "make update-reference",
             )
         ]
-        found = shell(top, "gcc", *commands, *added, DESTDIR=str(root))
+        found = shell(top, *commands, *added, DESTDIR=str(root))
         if not found and not files_under(root):
             return ["make install: nothing is installed"]
-        found = found or shell(top, "gcc", documents.inline_command(GUIDE, "make uninstall"), DESTDIR=str(root))
+        found = found or shell(top, documents.inline_command(GUIDE, "make uninstall"), DESTDIR=str(root))
         return found or [f"make uninstall: {path.relative_to(root)} was not removed" for path in files_under(root)]
 
 
 def out_of_tree():
     """Builds the programs and the tests with clang, in a separate build directory."""
+    tools.need("clang-22", "clang-22")
     with copy() as top:
         return shell(
             top,
-            "clang",
             "./autogen.sh",
             documents.inline_command(GUIDE, "mkdir out && cd out && ../configure && make"),
             "make -C out check TESTS=",
+            CC="clang-22",
         )
 
 
@@ -101,7 +100,6 @@ def distcheck():
     with copy() as top:
         return shell(
             top,
-            "gcc",
             "./autogen.sh",
             "./configure",
             documents.inline_command(GUIDE, "make distcheck") + " TESTS=tests/unit/test_param",
@@ -109,7 +107,7 @@ def distcheck():
 
 
 CHECKS = {
-    "build-gcc": as_documented,
+    "build": as_documented,
     "build-clang": out_of_tree,
     "distcheck": distcheck,
 }

@@ -11,6 +11,7 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import compiler
 import source
 
 # The pkg-config modules whose include paths clang-tidy needs.
@@ -206,16 +207,15 @@ def mkdocs():
 
 def mutations():
     """Requires each mutation of the protocol to apply and to compile. Running them all takes too long for CI."""
-    need("gcc", "gcc")
     script, found = runpy.run_path(str(source.TOP / "tests/sim/rules")), []
-    compiler = "gcc -fsyntax-only -Werror=implicit-function-declaration -D_GNU_SOURCE -I.".split()
+    syntax_check = [*compiler.command(), "-fsyntax-only", "-D_GNU_SOURCE", "-I."]
     with tempfile.TemporaryDirectory() as directory:
         mutant = Path(directory) / "mutant.c"
         for name, rule in script["RULES"].items():
             try:
                 for text in script["sources_without"]([name, *rule.get("also", [])]).values():
                     mutant.write_text(text)
-                    found += [(name, line) for line in findings(*output(*compiler, mutant), "error:")]
+                    found += [(name, line) for line in findings(*output(*syntax_check, mutant), "error:")]
             except (OSError, ValueError) as error:
                 found.append((name, error))
     return [f"tests/sim/rules: {name}: {problem}" for name, problem in found]

@@ -14,6 +14,7 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from xml.etree import ElementTree
 
+from compiler import shared_library
 from valkey import named
 
 from . import data_disk, frost, kernel, launch, memory
@@ -244,7 +245,7 @@ class Node(Member):
         """Adds a delay to each sync of the programs that have started since the first call. It survives a reboot."""
         self.write("/etc/lab-fsync-delay", str(round(milliseconds * 1000)))
         if not self.on_disk(SLOW_FSYNC).exists():
-            subprocess.run(["cc", "-shared", "-fPIC", "-o", self.on_disk(SLOW_FSYNC), SLOW_FSYNC_SOURCE], check=True)
+            shared_library(self.on_disk(SLOW_FSYNC), SLOW_FSYNC_SOURCE)
             self.write("/etc/ld.so.preload", f"{SLOW_FSYNC}\n")
 
     @contextmanager

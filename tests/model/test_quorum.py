@@ -7,6 +7,8 @@ from pathlib import Path
 
 import pytest
 
+import compiler
+
 MODEL = Path(__file__).with_name("quorum.pml")
 DEFAULTS = "NODES=3 SERVERS=3 EPOCHS=2 CRASHES=0 DISKS=0 REPLACEMENTS=0 CLAIMANTS=0xfff CHANGES=0 SWITCHES=0"
 
@@ -50,7 +52,7 @@ def test_the_guarantee_needs_exactly_these_rules(tmp_path, size, without):
     # HC4 stores a hash of each state instead of the state, which saves most of the memory.
     storage, table = ("-DBITSTATE", "-w24") if size in SAMPLED else ("-DHC4", "-w26")
     run(
-        "cc",
+        *compiler.command(),
         "-O1" if without == "nothing" else "-O0",
         "-w",
         "-DSAFETY",

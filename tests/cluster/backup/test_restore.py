@@ -2,12 +2,14 @@
 """`redis-ha restore` verifies each step, keeps the previous data, and works while Redis is down."""
 
 import base64
+import shlex
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 
 import pytest
 
+import compiler
 from cluster.helpers.backup_kit import BACKUPS, DATA, NODES
 from cluster.helpers.example import REDIS
 from cluster.helpers.users import ADMIN_CLI
@@ -253,7 +255,7 @@ def test_a_configuration_that_does_not_start_is_refused(backup_cluster, line):
 def test_a_module_with_a_relative_path_is_loaded_by_the_scratch_server(backup_cluster):
     node, path = backup_cluster.node("n1"), backup_cluster.make_backup()
     node.run(
-        f"mkdir {DATA}/modules && cc -shared -fPIC -x c -o {DATA}/modules/empty.so -",
+        f"mkdir {DATA}/modules && {shlex.join(compiler.command())} -shared -fPIC -x c -o {DATA}/modules/empty.so -",
         input="""
         int RedisModule_OnLoad(void **context) {
             void (*set_name)(void *, const char *, int, int);

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A minimal Redis module."""
 
-import subprocess
+from compiler import shared_library
 
 # The module has one command, EXAMPLE.SET KEY VALUE, which is replicated under that name.
 MODULE_SOURCE = """
@@ -35,5 +35,5 @@ int RedisModule_OnLoad(void *context)
 def build_module(directory):
     """Compiles the module on the host, and returns its path."""
     path = directory / "module.so"
-    subprocess.run(["cc", "-shared", "-fPIC", "-o", path, "-xc", "-"], input=MODULE_SOURCE, text=True, check=True)
+    shared_library(path, MODULE_SOURCE)
     return path

@@ -7,11 +7,11 @@ default target while both are caught up.
 
 import base64
 import re
-import subprocess
 from contextlib import contextmanager
 from pathlib import Path
 
 from cluster.helpers.findings import report
+from compiler import shared_library
 
 LAG_IN_MB = r"replication lag \d+ MB"
 
@@ -111,7 +111,7 @@ def skewed(node, seconds, directory):
     """Shifts the clock of every program that starts on the node, such as `redis-ha` and the self-check."""
     built, library = directory / "library.so", "/usr/lib/skewed_time.so"
     source = Path(__file__).with_name("skewed_time.c")
-    subprocess.run(["cc", "-shared", "-fPIC", f"-DSKEW_S={seconds}", "-o", built, source], check=True, timeout=120)
+    shared_library(built, source, f"-DSKEW_S={seconds}")
     node.run(f"base64 -d >{library}", input=base64.encodebytes(built.read_bytes()).decode())
     node.write("/etc/ld.so.preload", f"{library}\n", 0o644)
     try:

@@ -2,34 +2,20 @@
 """The helper daemons set node attributes with attrd_updater if their own connection to attrd fails."""
 
 import base64
-import subprocess
 from pathlib import Path
 
 import pytest
 
 from cluster.helpers.labs import new_lab
 from cluster.helpers.layouts import Layout, write_confirmed
+from compiler import shared_library
 
 LIBRARY = "/usr/lib/broken_attrd_ipc.so"
 
 
 def break_ipc(lab, function, directory):
     built = directory / "library.so"
-    subprocess.run(
-        [
-            "cc",
-            "-shared",
-            "-fPIC",
-            "-D_GNU_SOURCE",
-            f'-DBROKEN="{function}"',
-            "-o",
-            built,
-            Path(__file__).with_name("broken_attrd_ipc.c"),
-            "-ldl",
-        ],
-        check=True,
-        timeout=120,
-    )
+    shared_library(built, Path(__file__).with_name("broken_attrd_ipc.c"), "-D_GNU_SOURCE", f'-DBROKEN="{function}"')
     for node in lab.nodes:
         node.run(f"base64 -d >{LIBRARY}", input=base64.encodebytes(built.read_bytes()).decode())
         node.write("/etc/ld.so.preload", f"{LIBRARY}\n", 0o644)

@@ -1,8 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Replicas that reject writes of the primary, because they lack a module or a database."""
 
+import shlex
+
 import pytest
 
+import compiler
 from cluster.helpers.findings import finding_ids, remedy_commands, wait_degraded
 from cluster.helpers.modules import MODULE_SOURCE
 from cluster.helpers.setup_cluster import CONF, tutorial_cluster
@@ -33,7 +36,7 @@ def test_a_replica_that_rejects_writes_is_not_promoted(tutorial):
     """n2 lacks a module. It loses the election although it is ahead of n3, and the remedy restores its data."""
     for name in tutorial.names:
         tutorial.node(name).write("/root/module.c", MODULE_SOURCE)
-        tutorial.shell(name, f"cc -shared -fPIC -o {MODULE} /root/module.c")
+        tutorial.shell(name, f"{shlex.join(compiler.command())} -shared -fPIC -o {MODULE} /root/module.c")
     for name in ("n1", "n3"):
         tutorial.shell(name, f"echo 'loadmodule {MODULE}' >>{CONF}")
     tutorial.shell("n2", "redis-ha restart n3")
