@@ -17,6 +17,8 @@ import source
 # The pkg-config modules whose include paths clang-tidy needs.
 MODULES = ("libqb", "libcmap", "hiredis", "pacemaker", "libxml-2.0")
 DEADLINE_S = 600
+# At this commit, clang-tidy-all has passed. That takes 13 minutes of CPU, so the CI gate checks only later changes.
+TIDY_COMMIT = "c39530b3"
 
 
 class Missing(Exception):
@@ -78,20 +80,20 @@ def compile_flags():
     lines, succeeded = output("pkg-config", "--cflags", *MODULES)
     if not succeeded:
         raise Missing(" ".join(lines))
-    return ["-std=gnu11", *OWN_FLAGS, *" ".join(lines).split()]
+    return ["-std=gnu23", *OWN_FLAGS, *" ".join(lines).split()]
 
 
 def clang_format():
     """Returns a finding for each file that clang-format would change."""
-    need("clang-format", "clang-format")
-    lines, _ = output("clang-format", "--dry-run", "-Werror", *source.c_files())
+    need("clang-format-22", "clang-format-22")
+    lines, _ = output("clang-format-22", "--dry-run", "-Werror", *source.c_files())
     places = {}
     for line in lines:
         match = re.match(r"([^:]+):(\d+):\d+: error:", line)
         if match:
             places.setdefault(match.group(1), []).append(int(match.group(2)))
     return [
-        f"{path}:{min(numbers)}: {len(set(numbers))} lines are not formatted; run: " f"clang-format -i {path}"
+        f"{path}:{min(numbers)}: {len(set(numbers))} lines are not formatted; run: clang-format-22 -i {path}"
         for path, numbers in places.items()
     ]
 
@@ -129,18 +131,38 @@ def cppcheck():
     )
 
 
-def clang_tidy():
-    """Runs clang-tidy on agents/ and lib/ in parallel. The macros of config.h are passed as flags."""
-    need("clang-tidy", "clang-tidy")
+def tidy(paths):
+    """Runs clang-tidy on the files in parallel. The macros of config.h are passed as flags."""
+    need("clang-tidy-22", "clang-tidy-22")
     with tempfile.TemporaryDirectory(prefix="redis-ha-check-") as directory:
         Path(directory, "config.h").touch()
-        flags = [*compile_flags(), f"-I{directory}"]
+        flags = ["-xc", *compile_flags(), f"-I{directory}"]
 
         def read(path):
-            return findings(*output("clang-tidy", "--quiet", path, "--", *flags), "warning:", "error:")
+            return findings(*output("clang-tidy-22", "--quiet", path, "--", *flags), "warning:", "error:")
 
         with ThreadPoolExecutor(os.cpu_count() or 1) as pool:
-            return list(dict.fromkeys(finding for found in pool.map(read, c_sources()) for finding in found))
+            return list(dict.fromkeys(finding for found in pool.map(read, paths) for finding in found))
+
+
+def clang_tidy_all():
+    return tidy(c_sources())
+
+
+def clang_tidy():
+    """Checks the product's files that differ from TIDY_COMMIT, and the tests that it does not have.
+
+    Without that commit, as in a release archive or a shallow clone, it checks the whole product.
+    """
+    need("git", "git")
+    git = ["git", "-c", f"safe.directory={source.TOP}"]
+    known, has_commit = output(*git, "ls-tree", "-r", "--name-only", TIDY_COMMIT)
+    if not has_commit:
+        return clang_tidy_all()
+    changed, succeeded = output(*git, "--no-optional-locks", "diff", "--name-only", TIDY_COMMIT, "--", "agents", "lib")
+    if not succeeded:
+        return changed
+    return tidy(path for path in source.c_files() if str(path) in changed or str(path) not in known)
 
 
 def shellcheck():
@@ -178,6 +200,13 @@ def pyflakes():
     if not succeeded:
         raise Missing("pyflakes is not installed: apt-get install python3-pyflakes")
     return findings(*output(sys.executable, "-m", "pyflakes", *python_files()), ":")
+
+
+def mypy():
+    """Checks the types of the Python files outside tests/. pyproject.toml has the settings, and the older files."""
+    need("mypy", "mypy")
+    paths = [path for path in python_files() if path.parts[0] != "tests"]
+    return findings(*output("mypy", "--cache-dir=/dev/null", *paths), "error:")
 
 
 def bench():
@@ -223,5 +252,18 @@ def mutations():
 
 CHECKS = {
     check.__name__.replace("_", "-"): check
-    for check in (clang_format, cppcheck, clang_tidy, shellcheck, black, py_compile, pyflakes, bench, mkdocs, mutations)
+    for check in (
+        clang_format,
+        cppcheck,
+        clang_tidy,
+        clang_tidy_all,
+        shellcheck,
+        black,
+        py_compile,
+        pyflakes,
+        mypy,
+        bench,
+        mkdocs,
+        mutations,
+    )
 }
