@@ -78,7 +78,7 @@ def vocabulary():
 
 # A capital letter with a number. Options of programs, nodes in the unit tests, HAProxy's check
 # layers and the solver Z3 have the same form.
-CASE_NUMBER = re.compile(r"(?<![\w%-])(?!(?:N\d|L[467]|Z3)\b)[A-Z]\d{1,2}\b")
+CASE_NUMBER = re.compile(r"(?<![\w%-])(?!(?:C23|N\d|L[467]|Z3)\b)[A-Z]\d{1,2}\b")
 
 
 def case_numbers():
