@@ -29,8 +29,8 @@
 #endif
 #endif
 
-constexpr int REPLY_TIMEOUT_MS =
-    2000; /* Per request. crm_ipc counts whole seconds, so it may take 3 s. */
+/* Per request. crm_ipc counts whole seconds, so it may take 3 s. */
+constexpr int REPLY_TIMEOUT_MS = 2000;
 
 constexpr int TOOL_MS = 3000;       /* Timeout for one run of attrd_updater. */
 constexpr int TOOL_RETRY_MS = 1000; /* Delay after attrd_updater has failed too. */

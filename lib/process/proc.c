@@ -20,8 +20,8 @@
 
 constexpr int POLL_MS = 10; /* Polling interval if pidfds are unavailable. */
 constexpr int BUSY_SAMPLE_MS = 100;
-constexpr int THREAD_EXIT_MS =
-    1000; /* Time for the remaining threads of a killed process to exit. */
+/* Time for the remaining threads of a killed process to exit. */
+constexpr int THREAD_EXIT_MS = 1000;
 constexpr int THREAD_EXIT_POLL_MS = 1;
 constexpr int KILL_WAIT_MIN_MS = 300; /* Minimum wait after SIGKILL. */
 constexpr int STAT_MAX = 4096;

@@ -12,8 +12,8 @@
 #include <sys/socket.h>
 #include <time.h>
 
-constexpr int STEPS_MAX =
-    100; /* A handshake takes three steps, or more if a chain fills the socket. */
+/* A handshake takes three steps, or more if a chain fills the socket. */
+constexpr int STEPS_MAX = 100;
 constexpr int SERVER_MS = 2000;
 
 static void free_tls(struct redis_tls **tls)

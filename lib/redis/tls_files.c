@@ -11,8 +11,8 @@
 #include <string.h>
 #include <sys/mman.h>
 
-constexpr int COPY_MAX =
-    1 << 20; /* In bytes, about four times the size of the system's CA bundle. */
+/* In bytes, about four times the size of the system's CA bundle. */
+constexpr int COPY_MAX = 1 << 20;
 constexpr int ENTRIES_MAX = 10000; /* Limit on the entries examined in a directory. */
 
 static void find_certificate(const struct redis_conf *conf, bool use_server_certificate,

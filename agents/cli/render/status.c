@@ -11,8 +11,8 @@
 constexpr int STATE_WIDTH = 10;
 
 constexpr int SCREEN_LINES = 30;
-constexpr int OMITTED_WIDTH =
-    45; /* The list of the findings that did not fit has this many columns. */
+/* The list of the findings that did not fit has this many columns. */
+constexpr int OMITTED_WIDTH = 45;
 
 /* Returns "No primary since 02:47:31 (25 min)", or as much of that as is known. */
 static const char *describe_outage(const struct facts *facts)

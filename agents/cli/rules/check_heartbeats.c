@@ -8,8 +8,8 @@
 #include "lib/ha/redis_resource/settings/params.h"
 #include <sys/param.h>
 
-constexpr int SILENCE_MARGIN_MS =
-    300; /* A safe node_down_after exceeds every silence by this much. */
+/* A safe node_down_after exceeds every silence by this much. */
+constexpr int SILENCE_MARGIN_MS = 300;
 
 static bool sends_no_heartbeats(const struct facts *facts, const struct facts_node *node)
 {

@@ -8,8 +8,8 @@
 #include <sys/param.h>
 
 constexpr int REPORTED_S = 3600;
-constexpr int EFFECT_S =
-    120; /* A kill is taken to be the cause of a failure that follows this soon. */
+/* A kill is taken to be the cause of a failure that follows this soon. */
+constexpr int EFFECT_S = 120;
 
 /* Two copies of the dataset and a replica buffer of an eighth leave 7 % for fragmentation. */
 int64_t rules_maxmemory(int64_t memory)

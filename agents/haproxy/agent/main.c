@@ -25,8 +25,8 @@
 #include <sys/param.h>
 
 constexpr int POLL_MS = 20;
-constexpr int RESTART_MS =
-    5000; /* The time for haproxy-watch to restart an HAProxy that has exited. */
+/* The time for haproxy-watch to restart an HAProxy that has exited. */
+constexpr int RESTART_MS = 5000;
 constexpr int RESPONSE_MS = 8000; /* The same for an HAProxy that hangs. */
 constexpr int CLUSTER_MS = 2000;
 constexpr int ROUTES_MS = 500;    /* A running redis-watch sends its route within milliseconds. */

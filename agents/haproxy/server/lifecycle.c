@@ -28,8 +28,8 @@
 constexpr int POLL_MS = 2; /* A new worker accepts clients before we have set its servers. */
 constexpr int FIRST_CHECKS_MS = 5000; /* A start or reload waits this long for their results. */
 constexpr int TERM_MS = 1000; /* SIGTERM closes all sessions, so a healthy HAProxy exits sooner. */
-constexpr int STOP_MARGIN_MS =
-    2000; /* The part of a stop that is reserved for SIGTERM and SIGKILL. */
+/* The part of a stop that is reserved for SIGTERM and SIGKILL. */
+constexpr int STOP_MARGIN_MS = 2000;
 constexpr int RESIGNAL_MS = 500;
 
 #define HOLD_SCRIPT RHA_DATA_DIR "/hold.lua"

@@ -29,8 +29,8 @@
 #include <sys/statvfs.h>
 #include <sys/wait.h>
 
-constexpr int RECHECK_MS =
-    200; /* A server that has completed a slow command responds in this time. */
+/* A server that has completed a slow command responds in this time. */
+constexpr int RECHECK_MS = 200;
 constexpr int LINK_GRACE_MS = 5000;
 constexpr int FILE_CHECK_MS = 4000;
 

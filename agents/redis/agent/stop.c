@@ -13,8 +13,8 @@
 
 constexpr int RETRY_MS = 1000; /* The interval between shutdown requests. */
 constexpr int SAVE_POLL_MS = 50;
-constexpr int FAILOVER_MS =
-    1000; /* An outage that needs no action by Pacemaker ends within this time. */
+/* An outage that needs no action by Pacemaker ends within this time. */
+constexpr int FAILOVER_MS = 1000;
 constexpr int TERM_GRACE_MS = 2000;
 constexpr int KILL_RESERVE_MS = 1500;
 #define DISTANT_SAVE_POINT "86400 1"

@@ -16,8 +16,8 @@
 #include <sys/stat.h>
 #include <time.h>
 
-constexpr int DUMPS_KEPT =
-    10; /* This applies to each reason, so that crashes displace no failover. */
+/* This applies to each reason, so that crashes displace no failover. */
+constexpr int DUMPS_KEPT = 10;
 
 /* Names sort by time, but the clock may have been set back before the dump `newest`. */
 static void remove_old_dumps(const char *prefix, const char *newest)

@@ -14,8 +14,8 @@
 #include <libgen.h>
 #include <sys/param.h>
 
-constexpr int BUFFER_WAIT_MS =
-    200; /* After this, the server is asked again, in case it has exited. */
+/* After this, the server is asked again, in case it has exited. */
+constexpr int BUFFER_WAIT_MS = 200;
 constexpr int PAUSE_MIN_US = 20;
 constexpr int PAUSE_MAX_US = 5000;
 

@@ -24,8 +24,8 @@
 
 constexpr int FIRST_ADDRESS = 5;  /* The index in argv. */
 constexpr int LISTENERS_MAX = 17; /* Redis binds up to 16 addresses, and one is the Unix socket. */
-constexpr int OWN_DESCRIPTORS =
-    36; /* Apart from the listeners, these are not available to clients. */
+/* Apart from the listeners, these are not available to clients. */
+constexpr int OWN_DESCRIPTORS = 36;
 constexpr int REQUEST_TIMEOUT_S = 5;
 constexpr int KEEPALIVE_S = 60;
 constexpr int BACKLOG = 65535; /* The kernel lowers this to net.core.somaxconn. */

@@ -15,8 +15,8 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-constexpr int MEMORY_TOLERANCE =
-    20; /* The same dataset can be larger by this fraction on a replica. */
+/* The same dataset can be larger by this fraction on a replica. */
+constexpr int MEMORY_TOLERANCE = 20;
 
 #define set_problem(status, ...) snprintf((status)->problem, sizeof((status)->problem), __VA_ARGS__)
 

@@ -19,10 +19,10 @@
 #include <time.h>
 
 #define NAME_CHARS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789.-_"
-constexpr int DISCOVERY_MS =
-    60000; /* Sentinels that start together need time to find each other. */
-constexpr int RESTART_CYCLE_S =
-    9; /* The period over which the restarts of all Sentinels are spread. */
+/* Sentinels that start together need time to find each other. */
+constexpr int DISCOVERY_MS = 60000;
+/* The period over which the restarts of all Sentinels are spread. */
+constexpr int RESTART_CYCLE_S = 9;
 
 /* ---- sentinel-feed, which writes the attributes ---- */
 

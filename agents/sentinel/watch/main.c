@@ -34,8 +34,8 @@ constexpr int POLL_MS = 1000;
 constexpr int RECONNECT_MS = 200;
 constexpr int NODES_MS = 5000;     /* The minimum interval between reads of Corosync's node list. */
 constexpr int PEER_READY_MS = 500; /* The time for a new peer to learn our key and authorize it. */
-constexpr int DISCONNECT_ROUNDS =
-    2;                            /* Once immediately, and once when all Sentinels have switched. */
+/* Once immediately, and once when all Sentinels have switched. */
+constexpr int DISCONNECT_ROUNDS = 2;
 constexpr int PROBE_MS = 5000;    /* The interval between runs of probe_sentinel(). */
 constexpr int PROBE_FAILURES = 3; /* Sentinel is out of sync after this many failures in a row. */
 

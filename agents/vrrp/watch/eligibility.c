@@ -12,10 +12,10 @@
 #include "lib/ha/routing/vrrp.h"
 
 #define FRESH_MS (3 * STATE_REPEAT_MS)
-constexpr int TAKEOVER_MS =
-    1000; /* A backup has taken a released address and reported that by then. */
-constexpr int CONFIRM_MS =
-    3000; /* This also exceeds the spread of the nodes' HAProxy health checks. */
+/* A backup has taken a released address and reported that by then. */
+constexpr int TAKEOVER_MS = 1000;
+/* This also exceeds the spread of the nodes' HAProxy health checks. */
+constexpr int CONFIRM_MS = 3000;
 
 static bool is_fresh(const struct vrrp_member *peer, int64_t now_ms)
 {

@@ -18,8 +18,8 @@
 
 constexpr int POLL_MS = 400;
 constexpr int RESPONSE_MS = 700;
-constexpr int FAILED_POLLS =
-    3; /* Fewer failures also occur during a reload or a restart in place. */
+/* Fewer failures also occur during a reload or a restart in place. */
+constexpr int FAILED_POLLS = 3;
 
 struct fitness_monitor {
     const struct router *router;

@@ -18,8 +18,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-constexpr int PING_MS =
-    500; /* A helper replies much sooner unless it is stopped or lacks CPU time. */
+/* A helper replies much sooner unless it is stopped or lacks CPU time. */
+constexpr int PING_MS = 500;
 constexpr int BUSY_PING_MS = 3000;
 constexpr int PARAMS_MAX = 65536;
 constexpr int READY_MS = 3000;

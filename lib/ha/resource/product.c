@@ -14,8 +14,8 @@
 /* Every release of Valkey looks up this entry point in a module, and no release of Redis does. */
 #define VALKEY_MARK "ValkeyModule_OnLoad"
 constexpr int CHUNK_SIZE = 64 * 1024;
-constexpr int SEARCH_MAX =
-    32 * 1024 * 1024; /* Only debugging information lies beyond this offset. */
+/* Only debugging information lies beyond this offset. */
+constexpr int SEARCH_MAX = 32 * 1024 * 1024;
 
 const struct product products[PRODUCT_COUNT] = {
     [PRODUCT_REDIS] =

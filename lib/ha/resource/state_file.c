@@ -16,8 +16,8 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 
-constexpr int STATE_FILE_MAX =
-    4 * 1024 * 1024; /* The largest is the one with the generated backends. */
+/* The largest is the one with the generated backends. */
+constexpr int STATE_FILE_MAX = 4 * 1024 * 1024;
 constexpr int SHORT_FILE_MAX = 65536;
 constexpr int LOCK_MS = 1000;
 constexpr int LOCK_POLL_MS = 1;

@@ -18,8 +18,8 @@
 #include "lib/process/listeners.h"
 #include <glob.h>
 
-constexpr int LULL_MS =
-    20; /* A worker that is starting a job pauses for less between two commands. */
+/* A worker that is starting a job pauses for less between two commands. */
+constexpr int LULL_MS = 20;
 constexpr int LULL_WAIT_MS = 500; /* Clients are served as usual meanwhile. */
 
 struct search {

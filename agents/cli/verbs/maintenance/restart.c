@@ -22,8 +22,8 @@
 #include <string.h>
 
 constexpr int RESUME_MS = 60 * 60 * 1000; /* A later run resumes an earlier one for this long. */
-constexpr int FAILOVER_MS =
-    20000;                     /* A failed run waits this long for a failover before it reports. */
+/* A failed run waits this long for a failover before it reports. */
+constexpr int FAILOVER_MS = 20000;
 constexpr int PROBE_MS = 2000; /* A healthy primary may pause this long, for example to fork. */
 constexpr int GATE_MS = 5000;
 constexpr int POLL_MS = 100;

@@ -9,8 +9,8 @@
 #include "lib/ha/routing/vrrp.h"
 #include "lib/pacemaker/cib.h"
 
-constexpr int EXAMINE_MS =
-    10000; /* A redis-watch that has just started may miss the first request. */
+/* A redis-watch that has just started may miss the first request. */
+constexpr int EXAMINE_MS = 10000;
 constexpr int SERVICE_MS = 180000;
 constexpr int POLL_MS = 250;
 

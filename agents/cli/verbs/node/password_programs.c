@@ -16,8 +16,8 @@
 constexpr int DAEMONS_MS = 60000; /* Several of Sentinel's monitors run in this time. */
 constexpr int POLL_MS = 100;
 #define HAPROXY_VARIABLE "proc.password"
-constexpr int HAPROXY_PASSWORD_MAX =
-    512; /* In bytes. The command that sets it must fit into a buffer. */
+/* In bytes. The command that sets it must fit into a buffer. */
+constexpr int HAPROXY_PASSWORD_MAX = 512;
 #define TLS_DIRECTORY "/etc/redis-tls" /* `setup` installs the certificates here. */
 
 /* ---- Redis ---- */

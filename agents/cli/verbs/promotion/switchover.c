@@ -23,13 +23,13 @@
 
 #define DEMOTE_MS (PROTOCOL_SWITCHOVER_MS + 2000) /* The request has expired after this time. */
 constexpr int PROMOTE_MS = 60000; /* A script may delay the pause, and Pacemaker the promotion. */
-constexpr int REPLICA_MS =
-    10000; /* The first replica gets this long to connect to the new primary. */
+/* The first replica gets this long to connect to the new primary. */
+constexpr int REPLICA_MS = 10000;
 constexpr int ALL_REPLICAS_MS = 2000; /* The others get this much longer before they are listed. */
-constexpr int ENDPOINT_MS =
-    10000; /* The virtual IP must move, or its new constraints take effect. */
-constexpr int SETTLE_MS =
-    10000; /* After a cancellation, Pacemaker promotes the same primary again. */
+/* The virtual IP must move, or its new constraints take effect. */
+constexpr int ENDPOINT_MS = 10000;
+/* After a cancellation, Pacemaker promotes the same primary again. */
+constexpr int SETTLE_MS = 10000;
 constexpr int POLL_MS = 20;
 
 struct switchover {

@@ -29,8 +29,8 @@ constexpr int RENEW_MS = 20000;
 
 #define NO_NODE        "-" /* No node can have this name. */
 #define ALREADY_LOCKED "another restart or restore is in progress."
-constexpr int CIBADMIN_EXISTS =
-    108; /* cibadmin exits with this if an element with that ID exists. */
+/* cibadmin exits with this if an element with that ID exists. */
+constexpr int CIBADMIN_EXISTS = 108;
 
 static volatile sig_atomic_t is_interrupted;
 

@@ -19,8 +19,8 @@
 
 constexpr int TEST_MS = 12000;
 constexpr int RETEST_MS = 1000; /* A node ignores a request while it runs an earlier test. */
-constexpr int APPROACH_MS =
-    15000; /* The replicas have this long to come close, while clients write. */
+/* The replicas have this long to come close, while clients write. */
+constexpr int APPROACH_MS = 15000;
 constexpr int CLOSE_MS = 700;
 constexpr int PAUSE_MS = 3000;
 constexpr int REPLY_MS = 3000;

@@ -18,8 +18,8 @@
 constexpr int RETIREMENT_MS = 2000; /* Only some servers of a cluster may have retired so far. */
 constexpr int FINAL_MS = 5000;
 constexpr int PROBE_MS = 250;
-constexpr int AOF_MS =
-    600000; /* A durable server needs its AOF, which a full sync has discarded. */
+/* A durable server needs its AOF, which a full sync has discarded. */
+constexpr int AOF_MS = 600000;
 
 #define ARGV(...) ((const char *const[]){__VA_ARGS__, nullptr})
 

@@ -8,10 +8,10 @@
 #include "agents/redis/watch/blackbox/blackbox.h"
 #include <inttypes.h>
 
-constexpr int AFTERMATH_MS =
-    1000; /* The dump waits this long, to spare the disks while clients return. */
-constexpr int UNFINISHED_MS =
-    10000; /* A failover that takes longer gets a dump of its beginning too. */
+/* The dump waits this long, to spare the disks while clients return. */
+constexpr int AFTERMATH_MS = 1000;
+/* A failover that takes longer gets a dump of its beginning too. */
+constexpr int UNFINISHED_MS = 10000;
 
 #define EVENT(name)  [PROTOCOL_EVENT_##name] = #name
 #define EFFECT(name) [PROTOCOL_EFFECT_##name] = #name

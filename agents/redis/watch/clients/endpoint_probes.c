@@ -30,11 +30,11 @@
 
 constexpr int PERIODIC_PROBE_MS = 60000;
 constexpr int FIRST_DISCOVERY_MS = 1000;
-constexpr int DISCOVERY_INTERVAL_MS =
-    5000;                              /* It also gives the VIPs time to move after a promotion. */
+/* It also gives the VIPs time to move after a promotion. */
+constexpr int DISCOVERY_INTERVAL_MS = 5000;
 constexpr int PROBE_TIMEOUT_MS = 1500; /* This tolerates one lost SYN, which is resent after 1 s. */
-constexpr int REQUEST_TIMEOUT_MS =
-    250; /* Corosync counts as stalled if our request takes longer. */
+/* Corosync counts as stalled if our request takes longer. */
+constexpr int REQUEST_TIMEOUT_MS = 250;
 #define ROUND_TIMEOUT_MS (REPORT_PROBE_MS - 200)
 
 static_assert(CLIENT_ENDPOINTS_MAX <= INSPECT_TARGETS_MAX, "One request covers all endpoints.");

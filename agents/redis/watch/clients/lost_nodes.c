@@ -26,8 +26,8 @@
 #include <string.h>
 
 constexpr int PROBE_MS = 100;
-constexpr int KILLS_MAX =
-    32; /* No more are sent ahead, so that the protocol's commands find room. */
+/* No more are sent ahead, so that the protocol's commands find room. */
+constexpr int KILLS_MAX = 32;
 constexpr int PROBING_MS = 120000; /* A node that still answers may be fenced within this time. */
 
 struct peer {

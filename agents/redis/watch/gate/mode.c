@@ -22,10 +22,10 @@
 #include <unistd.h>
 
 constexpr int POLL_MS = 100;
-constexpr int FAST_POLL_MS =
-    15; /* This applies in the first second of an outage, to find its end. */
-constexpr int REPEAT_MS =
-    1000; /* The interval for sending an unchanged state, and for new credentials. */
+/* This applies in the first second of an outage, to find its end. */
+constexpr int FAST_POLL_MS = 15;
+/* The interval for sending an unchanged state, and for new credentials. */
+constexpr int REPEAT_MS = 1000;
 constexpr int QUIET_MS = 3000; /* After this long without activity, polls are REPEAT_MS apart. */
 constexpr int STOP_DELAY_MS = 1500;
 constexpr int MISSED_MS = 1200; /* At least two path probes fail in this time. */

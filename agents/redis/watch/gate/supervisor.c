@@ -25,8 +25,8 @@ constexpr int STOP_MS = 1000;
 constexpr int CIB_MS = 1000;
 constexpr int RETRY_MS = 10000;
 constexpr int STARTS_WINDOW_MS = 30000;
-constexpr int POSTPONE_MS =
-    30000; /* An HAProxy restarts and reports its backends within this time. */
+/* An HAProxy restarts and reports its backends within this time. */
+constexpr int POSTPONE_MS = 30000;
 
 /* This file in the state directory exists from the start of the mode until it is turned off. */
 #define ACCEPTED_FILE "synchronous"

@@ -14,8 +14,8 @@
 #include "lib/ha/redis_resource/settings/aof_settings.h"
 #include <errno.h>
 
-constexpr int RETRY_MS =
-    5000; /* The interval between attempts to rewrite the AOF or to save the state. */
+/* The interval between attempts to rewrite the AOF or to save the state. */
+constexpr int RETRY_MS = 5000;
 
 struct watched_setting {
     const struct aof_setting *setting;

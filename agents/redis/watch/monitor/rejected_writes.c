@@ -19,8 +19,8 @@
 constexpr int UNKNOWN_RUN = 1;
 constexpr int SAVE_INTERVAL_MS = 5000; /* This limits the writes while the counter keeps rising. */
 #define RESYNC_PAUSE_MS "1000"
-constexpr int RELINK_MS =
-    30000; /* This limits the full syncs if the primary never accepts PSYNC. */
+/* This limits the full syncs if the primary never accepts PSYNC. */
+constexpr int RELINK_MS = 30000;
 
 struct record {
     uint64_t run;           /* The process that `errors` and the backlog belong to. */

@@ -17,8 +17,8 @@ constexpr int RULES_TIMEOUT_MS = 5000;     /* The wait for the scheduler's resul
 constexpr int SUCCESSOR_TIMEOUT_MS = 1000; /* The wait for another server's early promotion. */
 /* The wait for the monitor; less than PROTOCOL_PROMOTE_WAIT_MS. */
 constexpr int MONITOR_TIMEOUT_MS = 2000;
-constexpr int DEMOTION_TIMEOUT_MS =
-    30000; /* A constraint may keep the score from having any effect. */
+/* A constraint may keep the score from having any effect. */
+constexpr int DEMOTION_TIMEOUT_MS = 30000;
 constexpr int SCORE_INFINITY = 1000000;
 
 enum failure_state {

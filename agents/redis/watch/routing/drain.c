@@ -32,14 +32,14 @@
 #include <inttypes.h>
 #include <string.h>
 
-constexpr int HAPROXY_WAIT_MS =
-    200; /* A healthy haproxy-watch replies within a few milliseconds. */
-constexpr int PAUSE_LIMIT_MS =
-    800;                     /* Slow readers are waited for until the pause has lasted this long. */
+/* A healthy haproxy-watch replies within a few milliseconds. */
+constexpr int HAPROXY_WAIT_MS = 200;
+/* Slow readers are waited for until the pause has lasted this long. */
+constexpr int PAUSE_LIMIT_MS = 800;
 constexpr int ROUND_MS = 20; /* The interval between checks for pending replies. */
 constexpr int LULL_MS = 4;   /* This long without a write, clients are taken to be idle. */
-constexpr int LULL_WAIT_MS =
-    60; /* The time limit for finding a lull. It delays only new connections. */
+/* The time limit for finding a lull. It delays only new connections. */
+constexpr int LULL_WAIT_MS = 60;
 constexpr int HOLD_LIMIT_MS = 150; /* The protocol repeats no order earlier than this. */
 
 enum step {

@@ -14,8 +14,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-constexpr int LOCAL_REPEAT_MS =
-    1000; /* The repetition serves a helper daemon that has just started. */
+/* The repetition serves a helper daemon that has just started. */
+constexpr int LOCAL_REPEAT_MS = 1000;
 constexpr int RESERVED_CLIENTS = 100; /* For replicas, health checks, our daemons and operators. */
 
 struct route_publisher {

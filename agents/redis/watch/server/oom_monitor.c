@@ -12,8 +12,8 @@
 #include <inttypes.h>
 #include <time.h>
 
-constexpr int REAP_MS =
-    3000; /* Redis has reaped even a large fork within this time after the kill. */
+/* Redis has reaped even a large fork within this time after the kill. */
+constexpr int REAP_MS = 3000;
 constexpr int LOCATE_MS = 3000; /* The interval at which a move to another cgroup is looked for. */
 
 struct oom_monitor {

@@ -14,8 +14,8 @@
 #include <stdio.h>
 
 constexpr int PING_TIMEOUT_MS = 300;
-constexpr int REPORT_EXPIRY_MS =
-    3000; /* A sentinel-feed would have repeated its report three times. */
+/* A sentinel-feed would have repeated its report three times. */
+constexpr int REPORT_EXPIRY_MS = 3000;
 constexpr int QUERY_INTERVAL_MS = 1000;
 constexpr int LOCAL_SERVER = 0; /* Replaces the node ID in a report about the local server. */
 

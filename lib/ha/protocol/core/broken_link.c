@@ -6,10 +6,10 @@
  */
 #include "lib/ha/protocol/core/core.h"
 
-constexpr int FORGET_MS =
-    10000; /* A link without evidence is forgotten once the ring works this long. */
-constexpr int RELEASE_MS =
-    1500; /* A holder that is vetoed has released the virtual IP after this long. */
+/* A link without evidence is forgotten once the ring works this long. */
+constexpr int FORGET_MS = 10000;
+/* A holder that is vetoed has released the virtual IP after this long. */
+constexpr int RELEASE_MS = 1500;
 
 static bool is_missed(const struct protocol *p, const struct protocol_member *m)
 {

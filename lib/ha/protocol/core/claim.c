@@ -10,8 +10,8 @@
 #include <errno.h>
 #include <sys/param.h>
 
-constexpr int PERSIST_WAIT_MS =
-    300; /* Longest wait for peers to persist the epoch and for a replica */
+/* Longest wait for peers to persist the epoch and for a replica */
+constexpr int PERSIST_WAIT_MS = 300;
 constexpr int REPLICA_POLL_MS = 2;     /* Interval between checks for a connected replica */
 constexpr int CLAIM_POLL_MS = 50;      /* Interval between checks while a claim is in progress */
 constexpr int CLAIM_TIMEOUT_MS = 5000; /* Time limit for a claim that Pacemaker did not request */

@@ -21,8 +21,8 @@ constexpr int RETRY_MS = 40;     /* Interval while the heartbeat of a peer is ov
 constexpr int LATE_MS = 220;     /* Silence after which the ring is probed; allows for one loss */
 constexpr int SILENT_MS = 80; /* A late peer is silent once the ring has been stalled this long */
 constexpr int PROBE_GAP_MS = 10; /* Separates two probes, so that they cannot share a token visit */
-constexpr int OWN_STALL_MS =
-    200; /* A longer gap between events means that this daemon was stalled */
+/* A longer gap between events means that this daemon was stalled */
+constexpr int OWN_STALL_MS = 200;
 constexpr int UNHEARD_MS = 3000;    /* Time without a connection after which a peer is reported */
 constexpr int SILENCE_STEP_MS = 50; /* Resolution of the reported silence */
 constexpr int LARGE_EVERY = 4;      /* One in this many heartbeats is also sent as a large copy */

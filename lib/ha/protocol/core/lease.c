@@ -9,8 +9,8 @@
 #include <sys/param.h>
 
 constexpr int SLOW_TICK_MS = 700; /* Interval between ticks while all grants arrive */
-constexpr int GRANT_LATE_MS =
-    150;                          /* Age of a grant at which ticks return to their usual interval */
+/* Age of a grant at which ticks return to their usual interval */
+constexpr int GRANT_LATE_MS = 150;
 constexpr int TICK_LATE_MS = 50;  /* Delay of a tick at which link polling starts */
 constexpr int LINK_POLL_MS = 100; /* Interval between link polls */
 constexpr int CONFIRM_MS = 200;   /* Time allowed for confirming a pause; deducted from the lease */

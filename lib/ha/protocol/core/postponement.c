@@ -10,8 +10,8 @@
  */
 #include "lib/ha/protocol/core/core.h"
 
-constexpr int CONTACT_MS =
-    2000; /* A peer that has been silent for longer has probably left the ring. */
+/* A peer that has been silent for longer has probably left the ring. */
+constexpr int CONTACT_MS = 2000;
 
 /* A daemon sends heartbeats only to the members of its own ring. */
 static bool is_in_ring_of_majority(const struct protocol *p)

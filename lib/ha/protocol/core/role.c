@@ -11,8 +11,8 @@
 
 /* The delay between full resynchronizations once PROTOCOL_SYNC_ATTEMPTS of them have failed. */
 constexpr int FULL_SYNC_BACKOFF_MS = 30000;
-constexpr int URGENT_BACKOFF_MS =
-    5000; /* This applies instead while synchronous writes wait for it. */
+/* This applies instead while synchronous writes wait for it. */
+constexpr int URGENT_BACKOFF_MS = 5000;
 
 /* The regular transitions. A test compares this table with the one in docs/dev/protocol.md. */
 static const struct {

@@ -9,8 +9,8 @@
 #include "lib/ha/protocol/core/core.h"
 
 constexpr int PROBE_EXPIRY_MS = 3000; /* An older probe says nothing about the upstream. */
-constexpr int CONNECT_MS =
-    3000;                   /* A server has this long to begin its handshake with the upstream. */
+/* A server has this long to begin its handshake with the upstream. */
+constexpr int CONNECT_MS = 3000;
 constexpr int POLL_MS = 20; /* This applies while the server connects, or awaits the last writes. */
 
 /* Records a probe of the upstream that began at `began_ms`. */

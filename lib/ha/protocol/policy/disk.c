@@ -13,8 +13,8 @@ constexpr int STALL_MS = 500; /* A write that takes this long has stalled. */
 constexpr int RECOVERY_MS = 5000;
 /* A slower probe counts once the primary has waited this many times as long. */
 constexpr int WAIT_PER_PROBE = 4;
-constexpr int SLOWEST_MS =
-    2000; /* A longer one is taken for a shared stall that comes in bursts. */
+/* A longer one is taken for a shared stall that comes in bursts. */
+constexpr int SLOWEST_MS = 2000;
 
 /* Returns how long a probe may take. A slow disk is better than one that does not return. */
 static uint64_t probe_limit_ms(const struct protocol *p)

@@ -9,8 +9,8 @@
  */
 #include "lib/ha/protocol/policy/policy.h"
 
-constexpr int VANISHED_MS =
-    3000; /* A server without a daemon or an open port is awaited this long. */
+/* A server without a daemon or an open port is awaited this long. */
+constexpr int VANISHED_MS = 3000;
 
 /* Returns true if a Sentinel or another node has probed the local server with this result. */
 static bool witness_reports(const struct protocol *p, enum member_answer answer)

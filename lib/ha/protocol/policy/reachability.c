@@ -17,15 +17,15 @@
 
 constexpr int OBSERVERS_MIN = 2; /* A single observer cannot determine which side has failed. */
 constexpr int CONFIRM_MS = 2000; /* This exceeds the time by which two nodes' reports can differ. */
-constexpr int DECAY =
-    4; /* Time at fault is forgiven this many times more slowly than it adds up. */
+/* Time at fault is forgiven this many times more slowly than it adds up. */
+constexpr int DECAY = 4;
 #define PENALTY_MAX (DECAY * (CONFIRM_MS + PROTOCOL_PROBE_TIMEOUT_MS))
-constexpr int COOLDOWN_MS =
-    10000; /* A node that has lost a job must then be reached for this long. */
+/* A node that has lost a job must then be reached for this long. */
+constexpr int COOLDOWN_MS = 10000;
 constexpr int EXPIRY_MS = 60000; /* A verdict ends after this long without evidence either way. */
 constexpr int STALL_MS = 300;    /* After a longer stall of the ring, reports may be out of date. */
-constexpr int REPORT_MS =
-    900; /* While a probe fails, a working ring delivers a report this often. */
+/* While a probe fails, a working ring delivers a report this often. */
+constexpr int REPORT_MS = 900;
 /* The time from a fault to the verdict, which waits for the observer whose probe comes last. */
 #define DETECTION_MS (PROTOCOL_PROBE_INTERVAL_MS + PROTOCOL_PROBE_TIMEOUT_MS + CONFIRM_MS)
 

@@ -9,13 +9,13 @@
 #include <sys/param.h>
 
 constexpr int STALL_MS = 300; /* Corosync must have delivered nothing for this long. */
-constexpr int RESPONSIVE_MS =
-    1000; /* A server whose last INFO is older is busy, or waits for its disk. */
-constexpr int IDLE_MS =
-    2500; /* A replica is idle after this time without a byte from its primary. */
+/* A server whose last INFO is older is busy, or waits for its disk. */
+constexpr int RESPONSIVE_MS = 1000;
+/* A replica is idle after this time without a byte from its primary. */
+constexpr int IDLE_MS = 2500;
 constexpr int STARVED_MS = 1500; /* The replicas must then lack writes for this long. */
-constexpr int ELECTION_MS =
-    10000; /* The others get this long to replace a primary that is running. */
+/* The others get this long to replace a primary that is running. */
+constexpr int ELECTION_MS = 10000;
 constexpr int COOLDOWN_MS = 60000; /* No running primary resigns this soon after any other has. */
 
 static bool is_responsive(const struct protocol *p)

@@ -11,8 +11,8 @@
 #include <string.h>
 
 constexpr int ERRNO_MAX = 4095;
-constexpr int MARGIN_MS =
-    1000; /* The program has this long to start, and to evaluate what it has read. */
+/* The program has this long to start, and to evaluate what it has read. */
+constexpr int MARGIN_MS = 1000;
 
 static void begin_request(const char *task, int64_t timeout_ms, struct strlist *request)
 {

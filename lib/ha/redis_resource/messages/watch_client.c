@@ -16,8 +16,8 @@
 #define REDIS_WATCH_PARAMS "watch.params"
 constexpr int HANDOVER_MS = 5000;
 constexpr int FORCED_MS = 5000; /* An operator is waiting for an action that was run by hand. */
-constexpr int ACL_CHECK_MS =
-    500; /* A hung server must not delay the start of redis-watch for long. */
+/* A hung server must not delay the start of redis-watch for long. */
+constexpr int ACL_CHECK_MS = 500;
 constexpr int OLD_MONITOR_MS = 5000;
 constexpr int RING_PROBE_MS = 1500;
 constexpr int REPLY_MARGIN_MS = 500; /* The reply has to arrive before the action times out. */
