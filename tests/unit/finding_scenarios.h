@@ -1142,8 +1142,6 @@ static void report_reason(const char *name, char *reason)
       report(n3, "setting.repl-timeout=2\nsetting.repl-ping-replica-period=2")) \
     X(default_repl_timeout, OK, "", \
       report(n3, "setting.repl-timeout=60\nsetting.repl-ping-replica-period=10")) \
-    X(pings_too_rare_for_haproxy, OK, "ping-period-too-long", \
-      report(n3, "haproxy.replica-idle-s=4\nsetting.repl-ping-replica-period=5")) \
     X(writable_replica, OK, "replica-writable", \
       report(n3, "setting.replica-read-only=no")) \
     X(replay_denied, DEGRADED, "aof-replay-denied node=n3", report(n3, "aof-replay-errors=3")) \

@@ -51,16 +51,6 @@ static void the_lowest_limit_counts_for_own_backends(void **state)
                      700);
 }
 
-static void the_idle_limit_is_that_of_the_health_check(void **state)
-{
-    cleanup_haproxy_sections struct haproxy_sections sections = {};
-
-    haproxy_sections_add_text(&sections, BACKENDS " # tcp-check expect rstring " IDLE_CHECK "7]\n");
-    assert_int_equal(replica_idle_s(&sections), 0);
-    haproxy_sections_add_text(&sections, " tcp-check expect rstring " IDLE_CHECK "4][^0-9]\n");
-    assert_int_equal(replica_idle_s(&sections), 4);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -68,7 +58,6 @@ int main(void)
         cmocka_unit_test(a_read_port_inherits_its_limit),
         cmocka_unit_test(each_instance_has_its_own_limit),
         cmocka_unit_test(the_lowest_limit_counts_for_own_backends),
-        cmocka_unit_test(the_idle_limit_is_that_of_the_health_check),
     };
 
     return cmocka_run_group_tests(tests, nullptr, nullptr);

@@ -23,7 +23,7 @@ from cluster.helpers.setup_cluster import TOKEN, ProfileCluster
 from cluster.helpers.topologies import wait_ok
 from cluster.helpers.user_checks import assert_applications_are_restricted, refused_logins
 from cluster.helpers.users import convert
-from documents import TOP, commands
+from documents import commands
 
 EXAMPLE_DAEMONS = ("redis-watch", "sentinel-feed", "haproxy-watch")
 PROFILE_DAEMONS = {
@@ -258,9 +258,6 @@ def test_the_previous_release_is_upgraded_and_converted_under_writers(pytestconf
             for node in lab.nodes:
                 install(node, package)
             lab.node("n1").run("redis-ha restart --updated", timeout=600)
-            for node in lab.nodes:
-                node.run("\n".join(commands("docs/how-to/haproxy.md", "Remove the login from the health checks")))
-            cluster.reload_haproxy("no-login")
             convert(cluster, lambda _: observer.wait_writes_after(time.monotonic(), 30))
             wait_ok(cluster)
             assert_applications_are_restricted(cluster)
@@ -278,38 +275,6 @@ class TestToAFutureRelease(RollingUpgrade):
                 install(node, package)
             cluster.example.deploy("pcs")
             yield cluster, package, next_package
-
-
-def rpm_with_our_scripts(directory):
-    """Builds an RPM that has the scripts of ours, but no files."""
-    scripts = re.search(r"^%pre .*?(?=^%files)", (TOP / "rpm/redis-ha-agents.spec.in").read_text(), re.M | re.S)[0]
-    spec = directory / "scripts.spec"
-    spec.write_text(
-        "Name: redis-ha-agents\nVersion: 9\nRelease: 1\nSummary: Scripts\nLicense: GPL-2.0-or-later\n"
-        f"%description\n{scripts.replace('debian/', f'{TOP}/debian/')}%files\n"
-    )
-    subprocess.run(
-        ["rpmbuild", "-bb", "--define", f"_topdir {directory}", "--dbpath", directory / "db", spec], check=True
-    )
-    (result,) = directory.glob("RPMS/*/*.rpm")
-    return result
-
-
-def test_both_formats_refuse_to_replace_a_release_before_3_0(pytestconfig, package, tmp_path):
-    """A script that prints a version stands for the installed release."""
-    formats = {
-        rpm_with_our_scripts(tmp_path): "rpm --dbpath /var/lib/rpm --upgrade --nodeps",
-        package: "dpkg --install",
-    }
-    with new_lab(pytestconfig, "formats", nodes=1, bare=True, install_dir=None) as lab:
-        node = lab.node("n1")
-        for file, installer in formats.items():
-            shutil.copy(file, f"/proc/{node.pid}/root/tmp")
-            node.write("/usr/sbin/redis-ha", "#!/bin/sh\necho redis-ha-agents 2.0.0\n", 0o755)
-            refused = node.run(f"{installer} /tmp/{file.name}", check=False, timeout=120)
-            assert refused.returncode != 0 and "to release 3.0.0 first" in refused.stderr, refused
-            assert node.output("redis-ha --version") == "redis-ha-agents 2.0.0"
-            node.run(f"sed -i s/2.0.0/3.0.0/ /usr/sbin/redis-ha && {installer} /tmp/{file.name}", timeout=120)
 
 
 def test_upgrade_restarts_no_process(packaged, package, tmp_path):

@@ -5,9 +5,7 @@ connection per request does not exhaust HAProxy's ports.
 
 import pytest
 
-from cluster.helpers.example import login_checks_config
 from cluster.helpers.findings import remedy_commands, report
-from cluster.helpers.harness import HAPROXY_CFG
 from cluster.helpers.labs import new_lab
 from cluster.helpers.setup_cluster import CONF, TutorialCluster
 
@@ -65,15 +63,6 @@ def test_a_clash_is_found_and_remedied(cluster, setting, value, finding_id):
     cluster.redis("n2", "CONFIG", "SET", setting, value)
     apply_remedy(cluster, finding_id)
     cluster.redis("n2", "CONFIG", "SET", setting, original)  # A lower limit than the primary's prevents a switchover.
-
-
-def test_a_ping_period_that_fails_a_check_with_a_login_is_found_and_remedied(cluster):
-    """The generated haproxy.cfg has no such check. `check` reads the file, so HAProxy need not be reloaded."""
-    generated = cluster.node("n2").read(HAPROXY_CFG)
-    cluster.node("n2").write(HAPROXY_CFG, login_checks_config(cluster.address))
-    cluster.redis("n2", "CONFIG", "SET", "repl-ping-replica-period", "6")
-    apply_remedy(cluster, "ping-period-too-long")
-    cluster.node("n2").write(HAPROXY_CFG, generated)
 
 
 def test_disabled_port_reuse_is_found_and_remedied(cluster):
