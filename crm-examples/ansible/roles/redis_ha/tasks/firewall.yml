@@ -19,8 +19,6 @@
         zone=$(firewall-cmd --get-zone-of-interface="$interface") || zone=$(firewall-cmd --get-default-zone)
         for options in "--zone=$zone" "--zone=$zone --permanent"; do
             add service high-availability
-            # Release 3.0.0 has opened this service to the whole zone, and it has all ports.
-            firewall-cmd --quiet $options --query-service=redis-ha && continue
             add service redis-ha-clients
             for source in {{ sources | map('quote') | join(' ') }}; do
                 case $source in *:*) family=ipv6 ;; *) family=ipv4 ;; esac
