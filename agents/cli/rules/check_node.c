@@ -570,7 +570,6 @@ const struct node_check node_checks[] = {
     {"an idle replication link stays up", check_repl_timeout, NEEDS(repl_timeout_s)},
     {"a replica keeps an exact copy", check_replica_copy, NEEDS(replica_read_only)},
     {"Redis accepts as many clients as HAProxy", check_maxclients, NEEDS(haproxy_maxconn)},
-    {"an idle replica passes HAProxy's check", check_ping_period, NEEDS(haproxy_idle_s)},
     {"HAProxy can reuse its ports", check_port_reuse, NEEDS(port_reuse)},
     {"there is enough disk space", check_disk, NEEDS(disk_free_bytes)},
     {"there is space for run-time files", check_run_directory, NEEDS(run_free_bytes)},

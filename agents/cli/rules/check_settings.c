@@ -141,26 +141,13 @@ void check_maxclients(const struct facts *facts, const struct facts_node *node,
                       struct findings *findings)
 {
     int64_t maxclients = facts_selfcheck(node)->maxclients;
-    int64_t maxconn =
-        haproxy_selfcheck(facts, node, SELFCHECK_FACT(haproxy_maxconn))->haproxy_maxconn;
+    int64_t maxconn = haproxy_selfcheck(facts, node)->haproxy_maxconn;
 
     if (maxclients <= 0 || maxconn > INT32_MAX || maxclients >= maxconn + RESERVED_CLIENTS)
         return;
     finding_set(add_with_setting(facts, node, findings, FINDING_MAXCLIENTS_TOO_LOW, "maxclients",
                                  format_integer(maxconn + SPARE_CLIENTS)),
                 "current", format_integer(maxclients), "maxconn", format_integer(maxconn));
-}
-
-void check_ping_period(const struct facts *facts, const struct facts_node *node,
-                       struct findings *findings)
-{
-    int64_t period_s = facts_selfcheck(node)->ping_period_s;
-    int64_t idle_s = haproxy_selfcheck(facts, node, SELFCHECK_FACT(haproxy_idle_s))->haproxy_idle_s;
-
-    if (idle_s >= PING_PERIOD_S && period_s > idle_s)
-        finding_set(add_with_setting(facts, node, findings, FINDING_PING_PERIOD_TOO_LONG,
-                                     "repl-ping-replica-period", format_integer(PING_PERIOD_S)),
-                    "period", format_integer(period_s), "seconds", format_integer(idle_s));
 }
 
 void check_port_reuse(const struct facts *facts, const struct facts_node *node,

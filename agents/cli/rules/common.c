@@ -35,13 +35,12 @@ const struct selfcheck *any_selfcheck(const struct facts *facts, size_t fact)
     return selfcheck_about(nullptr, nullptr);
 }
 
-const struct selfcheck *haproxy_selfcheck(const struct facts *facts, const struct facts_node *node,
-                                          size_t fact)
+const struct selfcheck *haproxy_selfcheck(const struct facts *facts, const struct facts_node *node)
 {
     const struct selfcheck *check = facts_selfcheck(node);
 
     for_each_node (other, facts) {
-        if (!selfcheck_knows(check, fact) && other->is_proxy)
+        if (!selfcheck_knows(check, SELFCHECK_FACT(haproxy_maxconn)) && other->is_proxy)
             check = facts_selfcheck(other);
     }
     return check;

@@ -138,7 +138,7 @@ rule_fn check_heartbeats;
 /* ---- check_settings.c ---- */
 
 node_rule_fn check_backlog, check_replica_buffer, check_repl_timeout, check_replica_copy;
-node_rule_fn check_sync_buffer, check_maxclients, check_ping_period, check_port_reuse;
+node_rule_fn check_sync_buffer, check_maxclients, check_port_reuse;
 
 /* ---- check_updates.c ---- */
 
@@ -164,9 +164,8 @@ const char *format_integer(int64_t number);
 /* Returns the self-check of the first node that knows the fact, or one that knows nothing. */
 const struct selfcheck *any_selfcheck(const struct facts *facts, size_t fact);
 #define FROM_ANY_NODE(facts, member) (any_selfcheck(facts, SELFCHECK_FACT(member))->member)
-/* Returns the node's self-check if it knows this fact about HAProxy, and otherwise a proxy's. */
-const struct selfcheck *haproxy_selfcheck(const struct facts *facts, const struct facts_node *node,
-                                          size_t fact);
+/* Returns the node's self-check if it knows HAProxy's maxconn, and otherwise a proxy's. */
+const struct selfcheck *haproxy_selfcheck(const struct facts *facts, const struct facts_node *node);
 /* Records a check that has found nothing. `node` is empty for the whole cluster. */
 void record_passed(struct findings *findings, const char *node, const char *title);
 

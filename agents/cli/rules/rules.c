@@ -32,11 +32,8 @@ static rule_fn *const final_rules[] = {rule_no_primary, rule_recent_promotion};
 static bool has_fact(const struct facts *facts, const struct facts_node *node,
                      const struct node_check *check)
 {
-    bool is_about_haproxy = check->needs == SELFCHECK_FACT(haproxy_maxconn) ||
-                            check->needs == SELFCHECK_FACT(haproxy_idle_s);
-
-    if (is_about_haproxy && facts_selfcheck(node)->port >= 0)
-        return selfcheck_knows(haproxy_selfcheck(facts, node, check->needs), check->needs);
+    if (check->needs == SELFCHECK_FACT(haproxy_maxconn) && facts_selfcheck(node)->port >= 0)
+        return selfcheck_knows(haproxy_selfcheck(facts, node), check->needs);
     return selfcheck_knows(selfcheck_about(node->selfcheck, check->subject), check->needs);
 }
 

@@ -17,9 +17,6 @@
 constexpr int PROC_MAX = 4096;
 #define UNLIMITED INT_MAX
 
-/* The health check of the read port in templates/haproxy.cfg.tmpl, up to its highest digit. */
-#define IDLE_CHECK "master_last_io_seconds_ago:[0-"
-
 void report_running_settings(struct redis_client *client, struct deadline deadline)
 {
     for (const struct field *field = selfcheck_fields; field->name; field++) {
@@ -92,22 +89,6 @@ static int admitted_clients(const struct haproxy_sections *sections, const char 
     return read_port ? MIN(read_port, global) : lowest;
 }
 
-/* Returns the seconds without traffic that the last health check allows a replica, or 0. */
-static int replica_idle_s(const struct haproxy_sections *sections)
-{
-    int seconds = 0;
-
-    for (const struct haproxy_section *section = sections->first; section; section = section->next)
-        for_each_line (line, section) {
-            const char *pattern = haproxy_option(line, "rstring");
-            const char *check = pattern ? strstr(pattern, IDLE_CHECK) : nullptr;
-
-            if (check)
-                seconds = atoi(check + strlen(IDLE_CHECK));
-        }
-    return seconds;
-}
-
 static void report_configuration(pid_t master, const char *resource)
 {
     cleanup_free char *path = xasprintf("/proc/%d/cmdline", (int)master), *argument = nullptr;
@@ -116,7 +97,7 @@ static void report_configuration(pid_t master, const char *resource)
     cleanup_strlist struct strlist files = {};
     bool is_config = false;
     size_t size = 0;
-    int maxconn, idle_s;
+    int maxconn;
 
     if (!arguments)
         return;
@@ -128,11 +109,8 @@ static void report_configuration(pid_t master, const char *resource)
     fclose(arguments);
     haproxy_sections_add_files(&sections, &files);
     maxconn = admitted_clients(&sections, resource);
-    idle_s = replica_idle_s(&sections);
     if (maxconn != UNLIMITED)
         SELFCHECK_PRINT(haproxy_maxconn, maxconn);
-    if (idle_s)
-        SELFCHECK_PRINT(haproxy_idle_s, idle_s);
 }
 
 /* The kernel's IPv4 settings and its count of sockets in TIME_WAIT cover IPv6 as well. */
