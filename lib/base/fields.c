@@ -107,8 +107,6 @@ char *field_format(const struct field *field, const char *member)
 {
     char *digits;
 
-    if (field->type == FIELD_TYPE_TEXT && field->cut_length)
-        return xasprintf("%.*s", (int)field->cut_length, member);
     if (field->type == FIELD_TYPE_TEXT)
         return xstrdup(member);
     if (field->type == FIELD_TYPE_STRING)
@@ -128,8 +126,6 @@ static size_t count_values(const struct field *field, const char *record)
 
     if (field->flag_end && !load_number(record + field->flag_end - sizeof(bool), sizeof(bool)))
         return 0;
-    if (field->min_length)
-        return strlen(member) >= field->min_length;
     if (field->capacity)
         return (size_t)load_number(record + field->count_offset, field->count_size);
     if (field->type == FIELD_TYPE_STRING)
@@ -309,17 +305,26 @@ static bool parse_field(const struct field *field, const char *value, size_t *co
     return true;
 }
 
+/* Returns the value in a NAME=VALUE string, or NULL if it has another name. */
+static const char *value_of(const char *pair, const char *name)
+{
+    size_t length = strlen(name);
+
+    return strncmp(pair, name, length) == 0 && pair[length] == '=' ? pair + length + 1 : nullptr;
+}
+
 /* Makes one pass. Returns false if the record is malformed. */
 static bool parse_pairs(const struct strlist *pairs, const struct field *table, char *record)
 {
     for (const struct field *field = table; field->name; field++) {
-        size_t length = strlen(field->name), count = 0;
+        size_t count = 0;
 
         for (size_t i = 0; i < pairs->count; i++) {
-            const char *pair = pairs->item[i];
-            bool matches = strncmp(pair, field->name, length) == 0 && pair[length] == '=';
+            const char *value = value_of(pairs->item[i], field->name);
 
-            if (matches && !parse_field(field, pair + length + 1, &count, record))
+            if (!value && field->alias)
+                value = value_of(pairs->item[i], field->alias);
+            if (value && !parse_field(field, value, &count, record))
                 return false;
         }
         if (field->is_required && !count)

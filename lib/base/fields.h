@@ -45,8 +45,7 @@ struct field {
     bool is_hex;       /* An unsigned number is hexadecimal. */
     bool is_verbatim;  /* Control characters are read as they are, and not as spaces. */
     uint64_t max;      /* Unless this is 0, a number outside 0 to `max` is malformed. */
-    size_t cut_length; /* Unless this is 0, only so many bytes of a text are written. */
-    size_t min_length; /* A shorter text is not written. */
+    const char *alias; /* A field of this name is read like one of `name`, but never written. */
 
     const char *const *keywords;
     size_t keyword_count;
@@ -99,9 +98,9 @@ void fields_print(FILE *out, const char *keyword, const struct field *table, con
 /*
  * Parses untrusted text into an initialized record. NULL counts as an empty text. A member whose
  * field is missing keeps its value, so the caller can preset it to "unknown". If a name is
- * repeated, the last value applies, and so does the last of several rows for one member. Returns 0,
- * or -EBADMSG if the text is malformed; the record is then unchanged. If the table has allocated
- * strings, the caller releases them with fields_free().
+ * repeated, or followed by its alias, the last value applies. Returns 0, or -EBADMSG if the text is
+ * malformed; the record is then unchanged. If the table has allocated strings, the caller releases
+ * them with fields_free().
  */
 int fields_parse(const char *text, const struct field *table, void *record);
 

@@ -13,8 +13,8 @@
 #define NODE_NAME_SIZE 256 /* Corosync and Pacemaker allow 255 characters. */
 #define NODE_NAME_SCAN "%255s"
 /*
- * Release 3.0.0 cuts a name to this size, and rejects a record or a file that has a longer one. The
- * election uses such names too, because they break ties, on which all releases must agree.
+ * The epoch file has room only for this much of a name. The election uses such names too, because
+ * they break ties, on which all releases must agree.
  */
 #define NODE_SHORT_NAME_SIZE 64
 

@@ -10,11 +10,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* These two rows of a table of fields carry a name in a way that release 3.0.0 can still read. */
-#define FIELD_NODE_NAME(name, record, member, ...)                                                 \
-    FIELD(name, record, member, .cut_length = NODE_SHORT_NAME_SIZE - 1, __VA_ARGS__),              \
-        FIELD("full-" name, record, member, .min_length = NODE_SHORT_NAME_SIZE)
-
 struct node {
     uint32_t id;
     char name[NODE_NAME_SIZE]; /* Name from the node list, or ring0_addr if there is none. */

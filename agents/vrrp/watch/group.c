@@ -33,8 +33,9 @@ static const char *const fitness_names[] = {
     [FITNESS_FULL] = "full",
 };
 
+/* Release 3.1.0 cuts a long name, and repeats it whole in the field that is our alias. */
 const struct field vrrp_state_fields[] = {
-    FIELD_NODE_NAME("name", struct vrrp_member, name, .is_required = true),
+    FIELD("name", struct vrrp_member, name, .is_required = true, .alias = "full-name"),
     FIELD("source", struct vrrp_member, source, .is_required = true),
     FIELD("fitness", struct vrrp_member, fitness, FIELD_KEYWORDS(fitness_names)),
     FIELD("holds", struct vrrp_member, holds, .is_required = true),

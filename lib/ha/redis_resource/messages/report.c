@@ -6,6 +6,8 @@
  *
  * Unknown lines and fields are skipped, so that a later release can add them. An unknown keyword is
  * read as the enumeration's first value, except that an unknown `state` invalidates the report.
+ *
+ * Release 3.1.0 cuts a long node name, and repeats it whole in the field that is our alias.
  */
 #include "lib/ha/redis_resource/messages/report.h"
 
@@ -69,11 +71,11 @@ static const char *const proof_names[] = {
 
 static const struct field header_fields[] = {
     FIELD("resource", struct report, resource, .is_required = true),
-    FIELD_NODE_NAME("node", struct report, node, .is_required = true),
+    FIELD("node", struct report, node, .is_required = true, .alias = "full-node"),
     FIELD("state", struct report, state, .is_required = true, FIELD_KEYWORDS(state_names)),
     FIELD("reason", struct report, reason, FIELD_KEYWORDS(reason_names)),
-    FIELD_NODE_NAME("primary", struct report, primary),
-    FIELD_NODE_NAME("successor", struct report, successor),
+    FIELD("primary", struct report, primary, .alias = "full-primary"),
+    FIELD("successor", struct report, successor, .alias = "full-successor"),
     FIELD("down-since", struct report, down_since_s),
     FIELD("down-since-exact", struct report, is_down_since_exact),
     FIELD("canceled-switchovers", struct report, canceled_switchovers),
@@ -110,7 +112,7 @@ static const struct field heartbeats_fields[] = {
 };
 
 static const struct field node_fields[] = {
-    FIELD_NODE_NAME("name", struct report_node, name, .is_required = true),
+    FIELD("name", struct report_node, name, .is_required = true, .alias = "full-name"),
     FIELD("presence", struct report_node, presence, FIELD_KEYWORDS(presence_names)),
     FIELD("status", struct report_node, status, FIELD_KEYWORDS(report_status_names)),
     FIELD("since", struct report_node, since_s),
@@ -151,11 +153,11 @@ static const struct field peer_fields[] = {
     FIELD("sends-heartbeats", struct report_peer, sends_heartbeats),
     FIELD("stalls-ring", struct report_peer, stalls_ring),
     FIELD("longest-silence", struct report_peer, longest_silence_ms),
-    FIELD_NODE_NAME("unheard", struct report_peer, unheard),
-    FIELD_NODE_NAME("broken-link", struct report_peer, broken_link),
+    FIELD("unheard", struct report_peer, unheard, .alias = "full-unheard"),
+    FIELD("broken-link", struct report_peer, broken_link, .alias = "full-broken-link"),
     FIELD("resigned", struct report_peer, has_resigned),
     FIELD("loss", struct report_peer, loss_percent, .omits_zero = true),
-    FIELD_NODE_NAME("loss-at", struct report_peer, loss_suspect),
+    FIELD("loss-at", struct report_peer, loss_suspect, .alias = "full-loss-at"),
     {},
 };
 
@@ -172,7 +174,7 @@ static const struct field path_fields[] = {
 
 static const struct field compared_fields[] = {
     FIELD("rejected-writes", struct report_comparison, has_rejected_writes),
-    FIELD_NODE_NAME("primary", struct report_comparison, primary),
+    FIELD("primary", struct report_comparison, primary, .alias = "full-primary"),
     FIELD("unknown", struct report_comparison, unknown),
     {},
 };
@@ -191,8 +193,8 @@ static const struct field differs_fields[] = {
 
 static const struct field promotion_fields[] = {
     FIELD("time", struct report_promotion, when_s),
-    FIELD_NODE_NAME("from", struct report_promotion, from),
-    FIELD_NODE_NAME("to", struct report_promotion, to),
+    FIELD("from", struct report_promotion, from, .alias = "full-from"),
+    FIELD("to", struct report_promotion, to, .alias = "full-to"),
     FIELD("cause", struct report_promotion, cause, FIELD_KEYWORDS(redis_cause_names)),
     FIELD("proof", struct report_promotion, proof, FIELD_KEYWORDS(proof_names)),
     FIELD("downtime", struct report_promotion, downtime_ms),
@@ -214,7 +216,7 @@ static const char *const port_use_names[] = {
 };
 
 static const struct field endpoint_fields[] = {
-    FIELD_NODE_NAME("node", struct report_endpoint_probe, node),
+    FIELD("node", struct report_endpoint_probe, node, .alias = "full-node"),
     FIELD("host", struct report_endpoint_probe, host),
     FIELD("port", struct report_endpoint_probe, port),
     FIELD("error", struct report_endpoint_probe, error, .is_required = true),
