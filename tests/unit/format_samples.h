@@ -48,11 +48,10 @@ struct piece {
 #define OR(text, name, ...)    PIECE(true, text, name, __VA_ARGS__)
 #define IMPLIED(name, ...)     VALUE("", name, __VA_ARGS__) /* Such as the length of a list */
 #define BOOLEAN(prefix, name)  VALUE(prefix "1", name, true), OR(prefix "0", name, false)
-/* A name of two characters and this padding has the most that release 3.0.0 reads. */
-#define NAME_PADDING "-------------------------------------------------------------"
+/* A name of two characters and this padding is one too long for NODE_SHORT_NAME_SIZE. */
+#define NAME_PADDING "--------------------------------------------------------------"
 #define NODE_NAME(space, key, name, text)                                                          \
-    VALUE(space key "=" text NAME_PADDING " full-" key "=" text NAME_PADDING "x", name,            \
-          text NAME_PADDING "x"),                                                                  \
+    VALUE(space key "=" text NAME_PADDING, name, text NAME_PADDING),                               \
     OR(space key "=" text, name, text)
 // clang-format on
 
