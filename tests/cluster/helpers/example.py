@@ -20,7 +20,6 @@ from valkey import SERVER  # noqa: E402
 
 EXAMPLE_DIR = documents.TOP / "crm-examples" / "three-nodes"
 OWN_BACKENDS_CFG = documents.TOP / "tests/cluster/helpers/own-backends.cfg"
-LOGIN_CHECKS_CFG = documents.TOP / "tests/cluster/helpers/login-checks.cfg"
 GUIDE = "crm-examples/three-nodes/README.md"
 NODE_COPY = "/tmp/three-nodes"  # Copy of the example on the node that configures the cluster
 PRIORITIES = {"n1": 100, "n2": 150, "n3": 200}
@@ -54,9 +53,18 @@ def own_backends_config(lab, vip=None):
     return text.replace("#bind 192.0.2.10:", f"bind {vip}:") if vip else text
 
 
-def login_checks_config(vip):
-    """Returns the haproxy.cfg of release 3.0.0. It also serves the port of Redis at that address."""
-    return LOGIN_CHECKS_CFG.read_text().replace("#bind 192.0.2.10:", f"bind {vip}:")
+def login_checks_config(vip=None):
+    """Returns the example's haproxy.cfg, with the health checks of OWN_BACKENDS_CFG, which log in.
+
+    With `vip`, it also serves the port of Redis at that address.
+    """
+    text = (EXAMPLE_DIR / "haproxy.cfg").read_text()
+    own_global, own_defaults, own_reads = re.split(r"(?m)^(?:defaults|listen reads)$", OWN_BACKENDS_CFG.read_text())
+    for section, own in (("global", own_global), ("defaults common", own_defaults), ("defaults reads:", own_reads)):
+        lines = "".join(re.findall(r"(?m)^ +(?:set-var|option tcp-check|tcp-check)\b.*\n", own))
+        (heading,) = re.finditer(rf"(?m)^{section}.*\n", text)
+        text = text[: heading.end()] + lines + text[heading.end() :]
+    return text.replace("#bind 192.0.2.10:", f"bind {vip}:") if vip else text
 
 
 def password_hash(password):

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Clusters with TLS, set up or converted as docs/how-to/tls.md describes."""
 
-from cluster.helpers.example import LOGIN_CHECKS_CFG, REDIS, SENTINEL, ConfigFiles, login_checks_config
+from cluster.helpers.example import REDIS, SENTINEL, ConfigFiles, login_checks_config
 from cluster.helpers.harness import CLONES, HAPROXY_CFG, Cluster
 from cluster.helpers.partial_faults import wait_ok
 from cluster.helpers.setup_steps import run_setup, run_with_fake_ssh
@@ -72,8 +72,8 @@ class TlsCluster(Cluster):
 
 
 def install_login_checks(cluster):
-    """Writes the haproxy.cfg of release 3.0.0, with the same ports. It takes effect at the next reload."""
-    text = login_checks_config(cluster.example.vip) if cluster.writes_port == REDIS else LOGIN_CHECKS_CFG.read_text()
+    """Writes an haproxy.cfg with the same ports, whose checks log in. It takes effect at the next reload."""
+    text = login_checks_config(cluster.example.vip if cluster.writes_port == REDIS else None)
     for node in cluster.lab.nodes:
         node.write(HAPROXY_CFG, text, 0o644)
 

@@ -9,7 +9,7 @@ import pytest
 
 from certificates import Authority
 from cluster.helpers import route_race
-from cluster.helpers.example import EXAMPLE_DIR, LOGIN_CHECKS_CFG
+from cluster.helpers.example import EXAMPLE_DIR, login_checks_config
 from cluster.helpers.harness import HAPROXY_CFG
 from cluster.helpers.labs import new_lab
 from cluster.helpers.tls import CONVERT, EDIT, GUIDE, TLS_DIR
@@ -30,7 +30,7 @@ def enable_tls(node, directory):
 def test_routes_race_with_reloads_and_kills(pytestconfig, tmp_path, report_figure, uses_tls):
     with new_lab(pytestconfig, "race", nodes=1) as lab:
         node = lab.node("n1")
-        node.write(HAPROXY_CFG, (LOGIN_CHECKS_CFG if uses_tls else EXAMPLE_DIR / "haproxy.cfg").read_text())
+        node.write(HAPROXY_CFG, login_checks_config() if uses_tls else (EXAMPLE_DIR / "haproxy.cfg").read_text())
         node.write("/etc/redis-ha/auth", "password race\n", 0o600)
         if uses_tls:
             enable_tls(node, tmp_path)

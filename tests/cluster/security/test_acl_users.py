@@ -13,7 +13,7 @@ import pytest
 
 from cluster.helpers.acl_guide import ACL_LINES, AUTH, DOCUMENT, HAPROXY_EDIT
 from cluster.helpers.backup_kit import assert_round_trip
-from cluster.helpers.example import LOGIN_CHECKS_CFG, WATCH_LOG
+from cluster.helpers.example import WATCH_LOG, login_checks_config
 from documents import commands
 
 NODES = ("n1", "n2", "n3")
@@ -33,7 +33,7 @@ def _acl_cluster(bare_cluster):
     acl_lines = ACL_LINES.replace("PASSWORD", password).replace("HASH", sha256(password.encode()).hexdigest())
     edit("redis.conf", f'masterauth "{example.password}"\n', acl_lines)
     edit("auth", f"password {example.password}\n", f"username sentinel\npassword {password}\n")
-    (example.directory / "haproxy.cfg").write_text(LOGIN_CHECKS_CFG.read_text())
+    (example.directory / "haproxy.cfg").write_text(login_checks_config())
     edit("haproxy.cfg", *HAPROXY_EDIT)
     edit("cluster.pcs.sh", "ocf:redis-ha:redis", f"ocf:redis-ha:redis auth_file={AUTH}")
     for node in bare_cluster.lab.nodes:

@@ -6,7 +6,7 @@ import shlex
 
 import pytest
 
-from cluster.helpers.example import LOGIN_CHECKS_CFG
+from cluster.helpers.example import login_checks_config
 from cluster.helpers.labs import new_lab
 from cluster.helpers.passwords import NODES, accepting
 from cluster.helpers.setup_cluster import GUIDE, SetupCluster, remove_admin
@@ -138,7 +138,7 @@ class TestRunningCluster:
 
     def test_health_checks_that_log_in_get_the_same_password_or_prevent_the_change(self, cluster):
         for name in NODES:
-            cluster.node(name).write("/etc/haproxy/haproxy.cfg", LOGIN_CHECKS_CFG.read_text())
+            cluster.node(name).write("/etc/haproxy/haproxy.cfg", login_checks_config())
         cluster.pcs("resource", "restart", "haproxy-clone", "--wait=120")
         for text in ('requirepass "other "', 'requirepass " other"', r'requirepass "a\nb"', "x" * 513):
             assert "generated backends need no password" in run(cluster, "redis-ha password add", text, code=1)
