@@ -43,7 +43,7 @@ from lab import Lab, LabError  # noqa: E402
 # The distribution upgrade test must start on Debian 12.
 collect_ignore = [] if 'VERSION_ID="12"' in Path("/etc/os-release").read_text() else ["deployment/test_upgrade.py"]
 
-PREVIOUS_RELEASE = "c2d8915e"  # The commit of release 3.0.0
+PREVIOUS_RELEASE = "3597a704"  # The commit of release 3.1.0
 STORED_RELEASE = "3597a704"  # The commit of release 3.1.0, which wrote tests/stored/3.1.0
 
 FIGURES = pytest.StashKey()

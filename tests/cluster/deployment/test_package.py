@@ -19,7 +19,7 @@ import builds
 from cluster.helpers.example import EPOCHS
 from cluster.helpers.labs import new_lab, undeployed_cluster
 from cluster.helpers.package import install, with_higher_version
-from cluster.helpers.setup_cluster import TOKEN, ProfileCluster
+from cluster.helpers.setup_cluster import TOKEN, OnePasswordCluster, ProfileCluster
 from cluster.helpers.topologies import wait_ok
 from cluster.helpers.user_checks import assert_applications_are_restricted, refused_logins
 from cluster.helpers.users import convert
@@ -251,7 +251,7 @@ def test_the_previous_release_is_upgraded_and_converted_under_writers(pytestconf
     with new_lab(pytestconfig, "converted", token=TOKEN, install_dir=None) as lab:
         for node in lab.nodes:
             install(node, previous_package)
-        cluster = ProfileCluster(lab, name)
+        cluster = OnePasswordCluster(lab, name)
         cluster.wait_healthy()
         with cluster.observer() as observer:
             observer.wait_writes_after(0, 30)
