@@ -298,7 +298,7 @@ static void add_check_facts(void)
         "overcommit=1\nmemory=8000000000\ndata=1000000000\nlimit=3000000000\nconfig-modified=1\n"
         "disk=9000000000 50000000000 /var/lib/redis\nclock-ahead-min=0\nclock-ahead-max=0\n"
         "clock-bounds=1\npriority=100\n"
-        "ring-change=6600 3000\nvirtual=1\nsame.version=7.0.15\nsame.redis-ha=3.0.0\n"
+        "ring-change=6600 3000\nvirtual=1\nsame.version=7.0.15\nsame.redis-ha=3.1.0\n"
         "same.maxmemory=0\npeer.n1=open 192.0.2.11 6379\npeer.n2=open 192.0.2.12 6379\nend=\n");
 }
 
@@ -386,7 +386,7 @@ static void add_proxies(void)
     add_haproxy_hosts(0);
     for (struct facts_node *node = p1; node <= p2; node++) {
         node->is_proxy = true;
-        report(node, "same.redis-ha=3.0.0\nend=");
+        report(node, "same.redis-ha=3.1.0\nend=");
     }
 }
 
@@ -1057,7 +1057,7 @@ static void report_reason(const char *name, char *reason)
       n1->haproxy = n3->haproxy = (struct facts_service){.failure.reason = "bind"}) \
     X(no_reply, OK, "node-not-checked node=n3", forget_selfcheck(n3)) \
     X(partial_reply, OK, "node-not-checked is_slow=yes", \
-      forget_selfcheck(n3); report(n3, "same.redis-ha=3.0.0")) \
+      forget_selfcheck(n3); report(n3, "same.redis-ha=3.1.0")) \
     X(voter_in_standby, OK, "spare-node-standby", n3->standby = true; n3->has_redis = false) \
     X(failure_on_record, OK, "past-failure", n3->has_past_failure = true) \
     X(address_not_bound, DEGRADED, "start-would-fail 'line=bind 127.0.0.1 192.0.2.13'", \

@@ -147,8 +147,8 @@ static void unknown_fields_are_skipped(void **state)
     assert_int_equal(record.holder_count, PROTOCOL_TIMELINES + 2);
 }
 
-/* Release 3.0.0 writes two more fields, and may have inherited a vote without the last one. */
-static void votes_of_the_previous_release_are_read(void **state)
+/* A stored vote may have two fields that nothing reads, and may lack the last one. */
+static void stored_votes_with_other_fields_are_read(void **state)
 {
 #define START                                                                                      \
     "redis-ha-epochs 2\ntimeline 7 1 60 2 first 1700000000 "                                       \
@@ -190,7 +190,7 @@ int main(void)
         cmocka_unit_test(malformed_line_is_rejected),
         cmocka_unit_test(newer_format_is_rejected),
         cmocka_unit_test(unknown_fields_are_skipped),
-        cmocka_unit_test(votes_of_the_previous_release_are_read),
+        cmocka_unit_test(stored_votes_with_other_fields_are_read),
         cmocka_unit_test(full_table_evicts_holder_of_oldest_epoch),
     };
 

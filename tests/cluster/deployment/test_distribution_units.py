@@ -16,7 +16,7 @@ def start_units(node, *units):
 
 
 def overlooking_units(lab, profile):
-    """Deploys a cluster whose install.sh does not see any unit, like that of release 3.0.0."""
+    """Deploys a cluster whose install.sh does not see any unit."""
     stub = "/usr/local/sbin/systemctl"
     for node in lab.nodes:
         node.write(stub, '#!/bin/sh\ngrep -q install.sh /proc/$PPID/cmdline || exec /usr/bin/systemctl "$@"\n', 0o755)

@@ -53,7 +53,7 @@ class ProfileCluster(SetupCluster):
 
 
 class OnePasswordCluster(ProfileCluster):
-    """A profile in which the cluster logs in like the applications, as in release 3.0.0."""
+    """A profile in which the cluster logs in like the applications."""
 
     def __init__(self, lab, profile):
         super().__init__(lab, profile)
@@ -61,7 +61,7 @@ class OnePasswordCluster(ProfileCluster):
 
 
 def remove_admin(cluster):
-    """Gives a cluster from `setup` the files of release 3.0.0, and restarts its servers."""
+    """Gives a cluster from `setup` files with one password, and restarts its servers."""
     files = cluster.example
     cluster.settle()
     cluster.pcs("resource", "disable", "redis-clone", "--wait=120")

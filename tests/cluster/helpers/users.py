@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The administrator of a cluster from `redis-ha setup`, and clusters that have none, as in release 3.0.0."""
+"""The administrator of a cluster from `redis-ha setup`, and clusters that have none."""
 
 import re
 
@@ -18,7 +18,7 @@ def admin_password(node):
 
 
 def with_one_password(conf, password):
-    """Returns a generated redis.conf with the last lines as release 3.0.0 wrote them."""
+    """Returns a generated redis.conf that has one password in place of its users."""
     conf = re.sub(r"(?m)^(user|masteruser|masterauth) .*\n", "", conf)
     return f'{conf}requirepass "{password}"\nmasterauth "{password}"\n' if password else conf
 

@@ -50,7 +50,7 @@ def test_a_primary_at_maxmemory_is_down(tutorial):
 
 
 def test_a_primary_that_cannot_save_is_down(tutorial):
-    """The setting is the default of Redis, and so that of release 3.0.0."""
+    """The setting is the default of Redis."""
     tutorial.set_everywhere("stop-writes-on-bgsave-error", "yes")
     for name in reversed(tutorial.names):
         tutorial.shell(name, f"chmod 500 {DATA}")

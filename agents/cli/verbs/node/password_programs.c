@@ -395,7 +395,6 @@ static bool update_haproxy(struct password_run *run)
 static const char *update_watch(const struct password_run *run)
 {
     char reply[REQUEST_LINE_SIZE];
-    /* The daemon of release 3.0.0 does not know the administrator, and refuses that request. */
     const char *request = run->owner == OWNER_ADMIN ? "admin-password" : "password";
     int rc =
         helper_request(&run->node.redis_context, request, deadline_in(PASSWORD_REPLY_MS), reply);

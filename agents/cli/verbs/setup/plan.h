@@ -205,7 +205,7 @@ bool plan_is_needed(const struct plan *plan);
 
 struct plan_passwords {
     char *client; /* NULL if applications need none. */
-    char *admin;  /* NULL if the cluster logs in like the applications, as in release 3.0.0. */
+    char *admin;  /* NULL if the cluster logs in like the applications. */
 };
 
 /*

@@ -3,8 +3,8 @@
  * Each line is a keyword and its values. The line "end" shows that nothing but names is missing.
  * Unknown lines, and further values at the end of a line, are skipped.
  *
- * The file outlives an upgrade, and release 3.0.0 uses the same format. Some lines therefore have
- * only the values of their table, in its order. A new line must have NAME=VALUE fields.
+ * The file outlives an upgrade, so its lines keep their form. Some have only the values of their
+ * table, in its order. A new line must have NAME=VALUE fields.
  */
 #include "agents/redis/watch/core/epoch_file.h"
 
@@ -294,8 +294,8 @@ static int parse_stored(const char *line, struct protocol_record *record)
 }
 
 /*
- * A file that release 3.0.0 has inherited may lack the field `unmarked`. Its node has then written
- * no watermark in any of the epochs, which precede this line.
+ * The vote in a stored file may lack the field `unmarked`. Its node has then written no watermark
+ * in any of the epochs, which precede this line.
  */
 static int parse_vote(const char *line, struct protocol_record *record)
 {

@@ -77,10 +77,7 @@ struct promotion_details {
     uint64_t keys;        /* Number of keys at the start */
     uint64_t until_s;     /* The data had all writes up to this time */
     uint64_t oom_limit;   /* The memory of a previous primary that the kernel killed, or 0 */
-    /*
-     * The promotion is part of `redis-ha restore`, and its cause is REDIS_CAUSE_STARTED. Release
-     * 3.0.0 would count a new cause as a failover, and the other nodes would adopt its total.
-     */
+    /* The promotion is part of `redis-ha restore`, and its cause is REDIS_CAUSE_STARTED. */
     bool is_restore;
 };
 

@@ -19,7 +19,7 @@
 
 #define HEADER REPORT_MAGIC "2"
 
-/* Beyond this size, differences are only counted. Release 3.0.0 reads at most twice as much. */
+/* Beyond this size, differences are only counted, so that the report fits in REPORT_TEXT_MAX. */
 constexpr int DETAILS_MAX = 32768;
 
 static const char *const state_names[] = {

@@ -187,7 +187,7 @@ struct report_promotion {
 
 /* Where a port of a client endpoint leads. */
 enum report_port_use {
-    REPORT_PORT_UNKNOWN, /* The user's own backends serve it, or release 3.0.0 has probed it. */
+    REPORT_PORT_UNKNOWN, /* No route tells, as with the user's own backends. */
     REPORT_PORT_WRITES,
     REPORT_PORT_READS, /* It leads to the replicas, although it may fall back on the primary. */
 };
