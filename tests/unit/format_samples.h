@@ -167,6 +167,29 @@ static inline void check_variant(const struct format *format, const struct piece
         check_additions_are_skipped(format, wire, record);
 }
 
+/* Release 3.1.0 cuts a long node name, and repeats it whole as full-NAME. */
+static inline void check_cut_names_are_read(const struct format *format)
+{
+    cleanup_free char *record = xcalloc(1, format->record_size);
+    char wire[SAMPLE_SIZE], with_cuts[SAMPLE_SIZE] = "";
+
+    assemble(format->sample, nullptr, record, wire);
+    for (const struct piece *piece = format->sample; piece->wire; piece++) {
+        size_t length = strlen(with_cuts);
+        const char *field = piece->wire + strspn(piece->wire, " ");
+
+        if (piece->is_alternative)
+            continue;
+        if (strstr(field, NAME_PADDING))
+            snprintf(with_cuts + length, SAMPLE_SIZE - length, "%.*s full-%s",
+                     (int)strlen(piece->wire) - 1, piece->wire, field);
+        else
+            snprintf(with_cuts + length, SAMPLE_SIZE - length, "%s", piece->wire);
+    }
+    if (!str_eq(with_cuts, wire))
+        check_decoder(format, with_cuts, record);
+}
+
 static inline bool has_single_value(const struct piece *piece)
 {
     return piece->member && *piece->wire && !piece->is_alternative && !piece[1].is_alternative;
@@ -185,6 +208,7 @@ static inline void check_format(void **state)
     const struct format *format = *state;
 
     check_variant(format, nullptr);
+    check_cut_names_are_read(format);
     for (const struct piece *piece = format->sample; piece->wire; piece++) {
         if (piece->is_alternative)
             check_variant(format, piece);
