@@ -15,12 +15,12 @@
  * Stores `text`, creating the file if necessary. Concurrent writers are not supported. Returns 0 on
  * success, -EFBIG if the text exceeds DUAL_FILE_TEXT_MAX, or another negative errno value.
  */
-int dual_file_write(const char *path, const char *text, mode_t mode);
+[[nodiscard]] int dual_file_write(const char *path, const char *text, mode_t mode);
 /*
  * Reads the newest intact copy into *text, which the caller frees. A file that is not in the dual
  * format is returned verbatim. Returns 0 on success, -EBADMSG if both copies are corrupt, -EFBIG if
  * the file is too large, or another negative errno value.
  */
-int dual_file_read(const char *path, char **text);
+[[nodiscard]] int dual_file_read(const char *path, char **text);
 
 #endif

@@ -19,14 +19,14 @@ static inline void cleanup_closep(int *fd)
 #define cleanup_close __attribute__((cleanup(cleanup_closep)))
 
 /* Closes the descriptor of a call that has just failed, and returns its negative errno value. */
-int close_with_errno(int fd);
+[[nodiscard]] int close_with_errno(int fd);
 
 /*
  * Waits until `fd` is ready for `events` (POLLIN, POLLOUT), has been closed by the peer, or has an
  * error. The descriptor is polled once even if the deadline has passed. Returns 0, -ETIMEDOUT, or
  * another negative errno value.
  */
-int fd_wait(int fd, short events, struct deadline deadline);
+[[nodiscard]] int fd_wait(int fd, short events, struct deadline deadline);
 
 /*
  * Reads until end of file into a NUL-terminated string, which the caller frees. The first buffer is
@@ -34,7 +34,7 @@ int fd_wait(int fd, short events, struct deadline deadline);
  * memory. `deadline` is NULL for regular files, which never block. Returns 0, -EFBIG beyond `limit`
  * bytes, -ETIMEDOUT, or another negative errno value.
  */
-int fd_read_all(int fd, size_t expected, size_t limit, const struct deadline *deadline,
-                char **text);
+[[nodiscard]] int fd_read_all(int fd, size_t expected, size_t limit,
+                              const struct deadline *deadline, char **text);
 
 #endif

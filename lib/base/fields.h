@@ -102,21 +102,22 @@ void fields_print(FILE *out, const char *keyword, const struct field *table, con
  * malformed; the record is then unchanged. If the table has allocated strings, the caller releases
  * them with fields_free().
  */
-int fields_parse(const char *text, const struct field *table, void *record);
+[[nodiscard]] int fields_parse(const char *text, const struct field *table, void *record);
 
 /*
  * These two work on a list of unquoted NAME=VALUE strings, for a transport that has its own
  * framing. The first appends to the list, and the second is otherwise like fields_parse().
  */
 void fields_to_list(const struct field *table, const void *record, struct strlist *pairs);
-int fields_from_list(const struct strlist *pairs, const struct field *table, void *record);
+[[nodiscard]] int fields_from_list(const struct strlist *pairs, const struct field *table,
+                                   void *record);
 
 /*
  * These two convert the unquoted value of a single member. The caller frees the text, which is NULL
  * for a NULL string. After an error (-errno), the member is unchanged.
  */
 char *field_format(const struct field *field, const char *member);
-int field_parse(const struct field *field, const char *value, char *member);
+[[nodiscard]] int field_parse(const struct field *field, const char *value, char *member);
 
 /* Wipes and frees the allocated strings of a record, and sets them to NULL. */
 void fields_free(const struct field *table, void *record);

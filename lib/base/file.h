@@ -31,28 +31,28 @@ static inline void cleanup_closedirp(DIR **dir)
  * Reads a regular file into a NUL-terminated string, which the caller frees. Returns 0 on success,
  * -EFBIG if the file is larger than `limit` bytes, or another negative errno value.
  */
-int file_read(const char *path, size_t limit, char **text);
+[[nodiscard]] int file_read(const char *path, size_t limit, char **text);
 /*
  * Replaces a file atomically: a reader sees either the old or the new contents, even after a power
  * failure. Returns 0 or a negative errno value.
  */
-int file_write_atomic(const char *path, const char *text, mode_t mode);
-int file_write_bytes(const char *path, const void *bytes, size_t length, mode_t mode);
+[[nodiscard]] int file_write_atomic(const char *path, const char *text, mode_t mode);
+[[nodiscard]] int file_write_bytes(const char *path, const void *bytes, size_t length, mode_t mode);
 /* Does the same without waiting for the disk, so a power failure may leave the file empty. */
-int file_write_unsynced(const char *path, const char *text, mode_t mode);
+[[nodiscard]] int file_write_unsynced(const char *path, const char *text, mode_t mode);
 /* Removes a file if it exists. Returns 0 or a negative errno value. */
-int file_remove(const char *path);
+[[nodiscard]] int file_remove(const char *path);
 /*
  * Creates a directory and any missing parents with the given mode. Existing directories are not
  * changed. Returns 0 or a negative errno value.
  */
-int dir_make(const char *path, mode_t mode);
+[[nodiscard]] int dir_make(const char *path, mode_t mode);
 
 /*
  * Writes a byte to a nameless file in the directory, without waiting for the disk. Returns -EIO,
  * -EROFS or -ENOSPC if the file system fails in that way, and otherwise 0.
  */
-int dir_test_storage(const char *path);
+[[nodiscard]] int dir_test_storage(const char *path);
 /*
  * Returns the wall-clock milliseconds since a file was last written or renamed, or INT64_MAX if it
  * does not exist.

@@ -31,8 +31,8 @@ struct privileges privileges_of_user(const char *user);
  * These functions save privileges to a file and load them again. They return 0 or a negative errno
  * value, which is -EINVAL if the file is malformed.
  */
-int privileges_save(const char *path, const struct privileges *privileges);
-int privileges_load(const char *path, struct privileges *privileges);
+[[nodiscard]] int privileges_save(const char *path, const struct privileges *privileges);
+[[nodiscard]] int privileges_load(const char *path, struct privileges *privileges);
 
 /*
  * Makes the calling thread open files and connect to Unix sockets with the given privileges. New

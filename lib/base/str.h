@@ -38,13 +38,13 @@ char *str_paragraph(const char **text);
  * Appends random hexadecimal digits to the string in `buffer` until it is full. `size` must be odd.
  * Returns 0 or a negative errno value.
  */
-int random_hex(char *buffer, size_t size);
+[[nodiscard]] int random_hex(char *buffer, size_t size);
 
 /*
  * Parses a string that consists of one decimal integer. Returns 0 on success, -EINVAL if it is not
  * a number, or -ERANGE if the number is outside [min, max].
  */
-int parse_int64(const char *text, int64_t min, int64_t max, int64_t *value);
+[[nodiscard]] int parse_int64(const char *text, int64_t min, int64_t max, int64_t *value);
 
 /* Splits HOST:PORT or [IPV6]:PORT. Returns false if `address` is NULL or malformed. */
 bool parse_host_port(const char *address, char host[HOST_PORT_SIZE], int *port);

@@ -11,14 +11,14 @@
  * Opens a directory and creates missing components with mode 0700. Returns a descriptor that the
  * caller closes, -EPERM if the path contains another user's symbolic link, or another -errno.
  */
-int untrusted_open_directory(const char *path);
+[[nodiscard]] int untrusted_open_directory(const char *path);
 
 /*
  * Opens a regular file for reading. Another user's symbolic link, or a hard link in another user's
  * directory, is followed with that user's privileges. Returns a descriptor that the caller closes,
  * -EINVAL if the path is not a regular file, or another -errno.
  */
-int untrusted_open_file(const char *path);
+[[nodiscard]] int untrusted_open_file(const char *path);
 
 /*
  * Returns 0 if only root can change or replace an existing file or directory, by any of the
@@ -26,6 +26,6 @@ int untrusted_open_file(const char *path);
  * replace what is root's. Otherwise returns -EPERM and sets *component to the first path that
  * another user controls, which the caller frees, or returns another -errno.
  */
-int untrusted_find_component(const char *path, char **component);
+[[nodiscard]] int untrusted_find_component(const char *path, char **component);
 
 #endif

@@ -65,6 +65,6 @@ struct cpg_group *cpg_group_open(struct loop *loop, const char *name,
  * A queued message can be delayed by a ring change or a stopped Corosync. A message that must not
  * be trusted when it is late has to carry its send time.
  */
-int cpg_group_send(struct cpg_group *group, const void *bytes, size_t length);
+[[nodiscard]] int cpg_group_send(struct cpg_group *group, const void *bytes, size_t length);
 
 #endif

@@ -33,7 +33,7 @@ struct nodes {
  * Reads the node list. Returns 0, -ENOTCONN if Corosync does not run here (no cluster, or a remote
  * node), -EAGAIN if it is busy, or another negative errno value.
  */
-int nodes_read(struct nodes *nodes);
+[[nodiscard]] int nodes_read(struct nodes *nodes);
 /* Returns true for a numeric IPv4 or IPv6 address. */
 bool address_is_numeric(const char *address);
 /*
@@ -47,7 +47,7 @@ bool address_is_name_of(const char *address, const char *node);
  * Replaces a host name with its numeric address, which may query DNS. Returns 0, or -EAGAIN with
  * the name unchanged if it cannot be resolved now.
  */
-int address_resolve(char *address, size_t size);
+[[nodiscard]] int address_resolve(char *address, size_t size);
 /* Calls address_resolve() for every node. */
 void nodes_resolve(struct nodes *nodes);
 /* Returns true if any node has only a numeric address in place of a name. */
@@ -57,7 +57,7 @@ bool nodes_lack_names(const struct nodes *nodes);
  * partition shows here after about half of the token timeout, before the ring changes. Returns 0,
  * -ENOTSUP with any other transport, or another negative errno value.
  */
-int nodes_connected(const struct nodes *nodes, bool reachable[NODES_MAX]);
+[[nodiscard]] int nodes_connected(const struct nodes *nodes, bool reachable[NODES_MAX]);
 /*
  * Finds a node by name, or else by address, which served as its name until Pacemaker knew one.
  * Returns NULL if there is no match.
@@ -68,6 +68,6 @@ const struct node *nodes_find(const struct nodes *nodes, const char *name);
  * the same name: its UUID or, without one, the address of its first node. The caller frees both.
  * Returns 0 or the errors of nodes_read().
  */
-int nodes_read_cluster_identity(char **name, char **identity);
+[[nodiscard]] int nodes_read_cluster_identity(char **name, char **identity);
 
 #endif

@@ -20,7 +20,7 @@ static inline uint64_t ring_number(uint32_t representative, uint64_t seq)
     return seq << 32 | representative;
 }
 
-static inline int corosync_error(cs_error_t error)
+[[nodiscard]] static inline int corosync_error(cs_error_t error)
 {
     switch (error) {
     case CS_OK:

@@ -22,7 +22,7 @@ struct votes {
  * Queries votequorum about these nodes. The call blocks while the local Corosync hangs. Returns 0,
  * -ENOTCONN if Corosync is not running, -EAGAIN if it is busy, or another negative errno value.
  */
-int votes_read(const struct nodes *nodes, struct votes *votes);
+[[nodiscard]] int votes_read(const struct nodes *nodes, struct votes *votes);
 /* Returns true if the node at that position has no vote, which makes it a proxy node. */
 bool votes_is_proxy(const struct votes *votes, size_t index);
 /* Returns the number of nodes that have a vote. A majority is always one of these. */

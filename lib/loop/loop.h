@@ -46,10 +46,10 @@ void loop_timer_free(struct loop_timer *timer);
  * reused descriptor number would be mistaken for it. A single watch serves both reading and
  * writing. Returns 0, -EBADF, or -EIO if libevent refuses the descriptor.
  */
-int loop_watch_new(struct loop *loop, int fd, short events, loop_fn fn, void *data,
-                   struct loop_watch **watch);
+[[nodiscard]] int loop_watch_new(struct loop *loop, int fd, short events, loop_fn fn, void *data,
+                                 struct loop_watch **watch);
 /* Changes the events to wait for. With 0, nothing is reported. Returns 0 or -EIO. */
-int loop_watch_events(struct loop_watch *watch, short events);
+[[nodiscard]] int loop_watch_events(struct loop_watch *watch, short events);
 void loop_watch_free(struct loop_watch *watch); /* NULL is ignored. */
 
 /* ---- worker.c ---- */
@@ -75,7 +75,7 @@ struct worker *worker_new(struct loop *loop, void *data);
  * Starts a call. Returns -EBUSY if another call is still running. Otherwise returns 0 and calls
  * `done` later, with -EAGAIN if no thread could be created.
  */
-int worker_start(struct worker *worker, worker_run_fn run, worker_done_fn done);
+[[nodiscard]] int worker_start(struct worker *worker, worker_run_fn run, worker_done_fn done);
 bool worker_busy(const struct worker *worker);
 
 /* ---- request_server.c ---- */
@@ -101,8 +101,8 @@ typedef void (*request_fn)(void *data, struct request *request, const char *line
  * Listens at `path` until the process exits, replacing any existing socket. Returns 0 or a negative
  * errno value.
  */
-int request_server_open(struct loop *loop, const char *path, request_fn fn, void *data,
-                        struct request_server **server);
+[[nodiscard]] int request_server_open(struct loop *loop, const char *path, request_fn fn,
+                                      void *data, struct request_server **server);
 
 /*
  * Sends `text` and a newline, closes the connection, and frees the request. The text may have

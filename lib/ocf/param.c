@@ -167,7 +167,7 @@ int params_parse(const struct param *table, void *values, param_source *source, 
         const char *text = source(param->name, data);
 
         if (param->default_text)
-            parse_value(param, param->default_text, values);
+            (void)parse_value(param, param->default_text, values);
         if (str_is_empty(text) || !parse_value(param, text, values))
             continue;
         if (!*problem)

@@ -49,14 +49,14 @@ typedef const char *param_source(const char *name, void *data);
  * these may change while the server runs, so they do not identify it. Otherwise returns -EINVAL. On
  * failure *problem describes the first invalid value, and the caller frees it.
  */
-int params_parse(const struct param *table, void *values, param_source *source, void *data,
-                 char **problem);
+[[nodiscard]] int params_parse(const struct param *table, void *values, param_source *source,
+                               void *data, char **problem);
 
 /*
  * Parses a boolean as Pacemaker does: yes/no, y/n, true/false, on/off or 1/0, ignoring case.
  * Returns 0 or -EINVAL.
  */
-int parse_bool(const char *text, bool *value);
+[[nodiscard]] int parse_bool(const char *text, bool *value);
 
 /*
  * Formats the parameter's value in *values. An unset string or path yields "". The caller frees the

@@ -25,6 +25,6 @@ struct attr_readback {
  * Updates `values` and `lost`. This blocks, so a daemon must call it on a thread. Returns 0, or
  * -ENOTCONN if the CIB cannot be read or shows the node's controller as offline.
  */
-int attr_readback_update(struct attr_readback *readback);
+[[nodiscard]] int attr_readback_update(struct attr_readback *readback);
 
 #endif

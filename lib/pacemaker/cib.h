@@ -30,22 +30,22 @@ const char *tool_failure(void);
  * Works like run_program_as(), and updates tool_failure(). Returns 0 if the tool exited, regardless
  * of its exit code, -ETIMEDOUT or -ENOEXEC.
  */
-int run_tool_program(const struct run_options *options, const char *const *argv,
-                     struct run_result *result);
+[[nodiscard]] int run_tool_program(const struct run_options *options, const char *const *argv,
+                                   struct run_result *result);
 
 /*
  * Fetches the elements that `xpath` selects in the CIB, and appends the values of the `attributes`
  * among them, such as "//nvpair/@value". This is for the status and the constraints. Configured
  * values come from effective.h.
  */
-int cib_values(const char *xpath, const char *attributes, struct deadline deadline,
-               struct strlist *values);
+[[nodiscard]] int cib_values(const char *xpath, const char *attributes, struct deadline deadline,
+                             struct strlist *values);
 /*
  * Fills in the names of nodes that Corosync's list has only as numeric addresses. Pacemaker names
  * such a node after its host name, which other nodes can learn only from the CIB. A node that has
  * never joined keeps its address. No tool runs if all nodes have names.
  */
-int cib_name_nodes(struct nodes *nodes, struct deadline deadline);
+[[nodiscard]] int cib_name_nodes(struct nodes *nodes, struct deadline deadline);
 
 /*
  * Finds the failure that the history of a resource on a node has on record. *cause is its exit
@@ -53,19 +53,19 @@ int cib_name_nodes(struct nodes *nodes, struct deadline deadline);
  * caller frees it. A degraded result does not count, nor does a probe that has found the resource
  * running.
  */
-int cib_last_failure(const char *node, const char *resource, struct deadline deadline,
-                     char **cause);
+[[nodiscard]] int cib_last_failure(const char *node, const char *resource, struct deadline deadline,
+                                   char **cause);
 
 /*
  * Deletes the last failure of a resource on a node if it is a degraded result of the monitor with
  * that interval in the current role, and that monitor has no other result. Returns -ENODATA if
  * there is no such failure.
  */
-int cib_delete_canceled_monitor(const char *node, const char *resource, int64_t interval_ms,
-                                struct deadline deadline);
+[[nodiscard]] int cib_delete_canceled_monitor(const char *node, const char *resource,
+                                              int64_t interval_ms, struct deadline deadline);
 
 /* Deletes a meta attribute from the clone of a primitive, and from everything in that clone. */
-int cib_delete_meta(const char *resource, const char *name, struct deadline deadline);
+[[nodiscard]] int cib_delete_meta(const char *resource, const char *name, struct deadline deadline);
 
 /*
  * Returns true if the local CIB has no resource history of some node that has joined, and false if
@@ -73,7 +73,7 @@ int cib_delete_meta(const char *resource, const char *name, struct deadline dead
  */
 bool cib_lacks_history(void);
 /* Changes the configuration without any effect, by setting last-lrm-refresh to the present time. */
-int cib_touch(struct deadline deadline);
+[[nodiscard]] int cib_touch(struct deadline deadline);
 
 /*
  * Returns a number that changes with every configuration change, and at least every ten minutes.
@@ -84,9 +84,9 @@ int64_t cib_change_stamp(void);
 /* ---- Fencing ---- */
 
 /* Determines whether the local fencer knows of a request to fence `node` that has not ended. */
-int fencing_is_pending(const char *node, struct deadline deadline, bool *is_pending);
+[[nodiscard]] int fencing_is_pending(const char *node, struct deadline deadline, bool *is_pending);
 /* Counts the local fencer's devices that can fence `node`. That may contact the devices. */
-int fencing_count_devices(const char *node, struct deadline deadline, int *count);
+[[nodiscard]] int fencing_count_devices(const char *node, struct deadline deadline, int *count);
 
 /* ---- Node attributes ---- */
 
@@ -96,43 +96,46 @@ int fencing_count_devices(const char *node, struct deadline deadline, int *count
  * Sets a transient attribute of the local node, or deletes it if `value` is NULL. Returns -EINVAL
  * if the value contains "++" or "+=", which attrd treats as an increment.
  */
-int attr_set(const char *name, const char *value, struct deadline deadline);
+[[nodiscard]] int attr_set(const char *name, const char *value, struct deadline deadline);
 /*
  * Sets a transient attribute of the local node, and the dampening of that attribute on all nodes.
  * attrd writes the values of all nodes to the CIB together, once none has changed for
  * `dampening_ms`. When the dampening changes, it first writes the values that it has been holding.
  */
-int attr_set_dampened(const char *name, const char *value, unsigned dampening_ms,
-                      struct deadline deadline);
+[[nodiscard]] int attr_set_dampened(const char *name, const char *value, unsigned dampening_ms,
+                                    struct deadline deadline);
 /*
  * Determines whether a transient attribute has this value on any node. This asks attrd, so it
  * includes values that are not in the CIB yet.
  */
-int attr_is_anywhere(const char *name, const char *value, struct deadline deadline, bool *found);
+[[nodiscard]] int attr_is_anywhere(const char *name, const char *value, struct deadline deadline,
+                                   bool *found);
 /*
  * Adds one to the fail count of a resource on this node and updates the time of its last failure,
  * as Pacemaker does when the monitor with that interval fails. Both count towards
  * migration-threshold, expire with failure-timeout, and are removed by a cleanup.
  */
-int attr_add_failure(const char *resource, int64_t interval_ms, struct deadline deadline);
+[[nodiscard]] int attr_add_failure(const char *resource, int64_t interval_ms,
+                                   struct deadline deadline);
 /*
  * Sets a permanent attribute of any node, or deletes it if `value` is NULL. This changes the
  * configuration, which triggers a scheduler run.
  */
-int attr_set_permanent(const char *node, const char *name, const char *value,
-                       struct deadline deadline);
+[[nodiscard]] int attr_set_permanent(const char *node, const char *name, const char *value,
+                                     struct deadline deadline);
 /*
  * Reads back an attribute that we have written: the permanent one, or else the transient one.
  * *value is NULL if neither is set. The caller frees it.
  */
-int attr_get(const char *node, const char *name, struct deadline deadline, char **value);
+[[nodiscard]] int attr_get(const char *node, const char *name, struct deadline deadline,
+                           char **value);
 /* Appends the values that such an attribute has on all nodes to *values. */
-int attr_get_all(const char *name, struct deadline deadline, struct strlist *values);
+[[nodiscard]] int attr_get_all(const char *name, struct deadline deadline, struct strlist *values);
 /*
  * Counts the nodes other than `node` on which a transient attribute has a value other than
  * `ignored_value`.
  */
-int attr_count_others(const char *node, const char *name, const char *ignored_value,
-                      struct deadline deadline, size_t *count);
+[[nodiscard]] int attr_count_others(const char *node, const char *name, const char *ignored_value,
+                                    struct deadline deadline, size_t *count);
 
 #endif

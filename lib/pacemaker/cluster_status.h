@@ -20,13 +20,13 @@ struct cluster_status;
  * this user, -ETIMEDOUT, or another negative errno value if a tool has failed (see tool_failure()).
  * The caller frees *cluster.
  */
-int cluster_status_query(struct deadline deadline, struct cluster_status **cluster);
+[[nodiscard]] int cluster_status_query(struct deadline deadline, struct cluster_status **cluster);
 /*
  * Builds the document from the output of both tools. Returns 0, or -EBADMSG if that is not valid
  * XML.
  */
-int cluster_status_parse(const char *status, const char *configuration,
-                         struct cluster_status **cluster);
+[[nodiscard]] int cluster_status_parse(const char *status, const char *configuration,
+                                       struct cluster_status **cluster);
 void cluster_status_free(struct cluster_status **cluster); /* *cluster may be NULL. */
 #define cleanup_cluster_status __attribute__((cleanup(cluster_status_free)))
 
@@ -76,7 +76,8 @@ struct simulate_goal {
  * closer to it. It stays empty if constraints are not the cause. Returns 0, -ENOTCONN if Pacemaker
  * is not running here or denies access, -ETIMEDOUT, or another negative errno value.
  */
-int simulate_find_constraints(const struct simulate_goal *goal, struct deadline deadline,
-                              bool *will_run, struct strlist *ids);
+[[nodiscard]] int simulate_find_constraints(const struct simulate_goal *goal,
+                                            struct deadline deadline, bool *will_run,
+                                            struct strlist *ids);
 
 #endif

@@ -53,21 +53,25 @@
 void effective_set_program(const char *path);
 
 /* Appends the values of the XML attributes that `xpath` selects to *values, in document order. */
-int effective_values(const char *xpath, struct deadline deadline, struct strlist *values);
+[[nodiscard]] int effective_values(const char *xpath, struct deadline deadline,
+                                   struct strlist *values);
 
 /*
  * Determines whether Pacemaker currently manages a resource on a node. Pacemaker would record a
  * failure reported for an unmanaged one, and recover the resource after the maintenance, regardless
  * of what the operator did meanwhile. A resource that does not exist is not managed.
  */
-int cib_is_managed(const char *node, const char *resource, struct deadline deadline, bool *managed);
+[[nodiscard]] int cib_is_managed(const char *node, const char *resource, struct deadline deadline,
+                                 bool *managed);
 /* Determines whether a primitive, or its clone, has target-role=Stopped. */
-int cib_is_disabled(const char *resource, struct deadline deadline, bool *is_disabled);
+[[nodiscard]] int cib_is_disabled(const char *resource, struct deadline deadline,
+                                  bool *is_disabled);
 /*
  * Reads a node attribute that the operator sets: the permanent one, or else the transient one.
  * *value is NULL if neither is set. The caller frees it.
  */
-int cib_node_attribute(const char *node, const char *name, struct deadline deadline, char **value);
+[[nodiscard]] int cib_node_attribute(const char *node, const char *name, struct deadline deadline,
+                                     char **value);
 /*
  * Returns an XPath expression for the `primitive` elements of a resource's client endpoints. These
  * are resources of any type that a colocation, a colocation set or a group places with it, or with
@@ -75,11 +79,11 @@ int cib_node_attribute(const char *node, const char *name, struct deadline deadl
  */
 char *cib_endpoints_xpath(const char *resource, bool to_primary);
 /* Appends the virtual IPs among those endpoints: each value of their `ip` parameter on any node. */
-int cib_addresses_of(const char *resource, bool to_primary, struct deadline deadline,
-                     struct strlist *addresses);
+[[nodiscard]] int cib_addresses_of(const char *resource, bool to_primary, struct deadline deadline,
+                                   struct strlist *addresses);
 /* Does the same without `to_primary`, and only for the values on one node. */
-int cib_addresses_on(const char *node, const char *resource, struct deadline deadline,
-                     struct strlist *addresses);
+[[nodiscard]] int cib_addresses_on(const char *node, const char *resource, struct deadline deadline,
+                                   struct strlist *addresses);
 /*
  * This meta attribute of a colocated resource says whether Redis clients use it. With `false`, the
  * functions above leave the resource out.
@@ -89,9 +93,10 @@ int cib_addresses_on(const char *node, const char *resource, struct deadline dea
  * Adds the virtual IPs that are colocated with the primary and declared as Redis's own, either by
  * CIB_ENDPOINT_META or because `redis-ha setup` created them.
  */
-int cib_declared_addresses_of(const char *resource, struct deadline deadline,
-                              struct strlist *addresses);
+[[nodiscard]] int cib_declared_addresses_of(const char *resource, struct deadline deadline,
+                                            struct strlist *addresses);
 /* Appends the IDs of all ocf:redis-ha:<agent> resources to *ids. Waits for at most two seconds. */
-int cib_resources_of(const char *agent, struct deadline deadline, struct strlist *ids);
+[[nodiscard]] int cib_resources_of(const char *agent, struct deadline deadline,
+                                   struct strlist *ids);
 
 #endif

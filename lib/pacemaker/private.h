@@ -15,12 +15,13 @@
  * if the node, attribute or element does not exist, -ENOTCONN if the cluster is not running,
  * -EREMOTEIO if the tool failed or refused, -ENOEXEC if it cannot be run, or -ETIMEDOUT.
  */
-int run_tool(const char *const *argv, struct deadline deadline, char **output);
-int run_tool_as(const struct run_options *options, const char *const *argv, char **output);
+[[nodiscard]] int run_tool(const char *const *argv, struct deadline deadline, char **output);
+[[nodiscard]] int run_tool_as(const struct run_options *options, const char *const *argv,
+                              char **output);
 /* Sets tool_failure() of the calling thread. */
 void tool_set_failure(const char *text);
 /* Sets tool_failure() for a tool whose output cannot be parsed. Returns -EBADMSG. */
-int tool_reject_output(const char *tool);
+[[nodiscard]] int tool_reject_output(const char *tool);
 
 /* Returns the path or name by which redis-ha-cib is run. */
 const char *effective_program(void);
@@ -36,8 +37,8 @@ void xml_set_value(xmlNode *nvpair, void *value);
  * frees after success. `directory` must be private to the caller and is used for temporary files.
  * Returns 0, an error of run_tool(), or -EBADMSG if the output is malformed.
  */
-int simulate(const char *directory, const char *cib, struct deadline deadline,
-             struct cluster_status **plan, xmlDoc **graph);
+[[nodiscard]] int simulate(const char *directory, const char *cib, struct deadline deadline,
+                           struct cluster_status **plan, xmlDoc **graph);
 /* These select a resource, or its promoted instance, in a plan. They take the resource ID twice. */
 #define SIMULATED          "//revised_cluster_status//resource[@id='%s' or starts-with(@id, '%s:')]"
 #define SIMULATED_PROMOTED SIMULATED "[@role='Promoted' or @role='Master']"

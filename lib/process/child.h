@@ -27,8 +27,8 @@ struct child_status {
 void child_minimal_environment(struct strlist *environment);
 
 /* These create descriptors with close-on-exec set. They return 0 or a negative errno value. */
-int child_pipe(int fds[2]);
-int child_socket_pair(int fds[2]);
+[[nodiscard]] int child_pipe(int fds[2]);
+[[nodiscard]] int child_socket_pair(int fds[2]);
 /* These functions send a status to the parent. child_fail() then exits. */
 void child_send_status(int fd, struct child_status status);
 [[noreturn]] void child_fail(int fd, int error);
@@ -56,27 +56,27 @@ void child_keep_capabilities(uint64_t mask);
  * Permanently switches the child to `user`, with umask 077. Until the next exec, that user cannot
  * read its memory, environment or descriptors. Returns 0 or a negative errno value.
  */
-int child_become_user(const struct privileges *user);
+[[nodiscard]] int child_become_user(const struct privileges *user);
 /*
  * Collects the child's messages until the pipe closes. Returns 0, -ETIMEDOUT, or another negative
  * errno value.
  */
-int child_read_status(int fd, struct deadline deadline, struct child_status *status);
+[[nodiscard]] int child_read_status(int fd, struct deadline deadline, struct child_status *status);
 
 /*
  * Returns a pidfd, which becomes readable when the process exits and which the caller closes.
  * Returns -ESRCH if there is no such process, or -ENOSYS under valgrind.
  */
-int pidfd_of(pid_t pid);
+[[nodiscard]] int pidfd_of(pid_t pid);
 /*
  * Sends a signal. Returns 0, -ENOSYS if kill() must be used instead, or another negative errno
  * value.
  */
-int pidfd_kill(int pidfd, int signal);
+[[nodiscard]] int pidfd_kill(int pidfd, int signal);
 /*
  * Duplicates descriptor `fd` of another process. Returns a descriptor that the caller closes,
  * -EPERM, or another negative errno value.
  */
-int pidfd_copy_fd(int pidfd, int fd);
+[[nodiscard]] int pidfd_copy_fd(int pidfd, int fd);
 
 #endif

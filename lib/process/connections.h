@@ -14,13 +14,13 @@
  * immediately. `peer` is the expected remote ADDRESS:PORT. Returns 0, -ESTALE if the descriptor
  * refers to a different connection, -EPERM, or another negative errno value.
  */
-int connection_reset(pid_t pid, int fd, const char *peer);
+[[nodiscard]] int connection_reset(pid_t pid, int fd, const char *peer);
 
 /* Resets all of a process's TCP connections to `peer`. Returns 0 or a negative errno value. */
-int connections_reset(pid_t pid, const char *peer);
+[[nodiscard]] int connections_reset(pid_t pid, const char *peer);
 
 /* Writes the numeric local address of a TCP connection. Returns 0 or a negative errno value. */
-int connection_local_host(int fd, char host[INET6_ADDRSTRLEN]);
+[[nodiscard]] int connection_local_host(int fd, char host[INET6_ADDRSTRLEN]);
 
 /* A TCP connection of another process. An IPv4 address is never in the form ::ffff:a.b.c.d. */
 struct tcp_connection {
@@ -36,7 +36,7 @@ typedef void tcp_connection_fn(void *data, struct tcp_connection *connection);
 void connections_visit(pid_t pid, tcp_connection_fn *visit, void *data);
 
 /* Returns for how long a connection has carried no data, or a negative errno value. */
-int64_t connection_idle_ms(int fd);
+[[nodiscard]] int64_t connection_idle_ms(int fd);
 
 /*
  * Resets a connection. The peer is notified even if the local address has been removed from this
@@ -49,13 +49,13 @@ void connection_abort(int fd);
  * including those of exited processes, or a negative errno value. A small amount that is in flight
  * counts as delivered.
  */
-int64_t port_unsent(int port);
+[[nodiscard]] int64_t port_unsent(int port);
 
 /*
  * Destroys the TCP sockets of a local address that no process has open, and whose data counts as
  * delivered. Returns their number, -EPERM without CAP_NET_ADMIN, -EOPNOTSUPP before Linux 6.0 or
  * without CONFIG_INET_DIAG_DESTROY, or another negative errno value.
  */
-int closed_sockets_destroy(const char *address);
+[[nodiscard]] int closed_sockets_destroy(const char *address);
 
 #endif

@@ -26,7 +26,7 @@ bool address_find_in_subnet(const char *address, const char *const *excluded,
  * Returns a non-blocking rtnetlink(7) socket that receives a message whenever an address or a link
  * changes, or a negative errno value. The caller closes it.
  */
-int address_events_open(void);
+[[nodiscard]] int address_events_open(void);
 
 typedef void address_event_fn(void *data, const char *address, bool is_removed);
 

@@ -12,23 +12,23 @@
  * -ENOENT if nothing listens there. That covers a full accept queue and a handshake that was reset,
  * but not what a firewall drops.
  */
-int64_t port_drops(const char *address, int port);
+[[nodiscard]] int64_t port_drops(const char *address, int port);
 
 /* Returns how often any accept queue has overflowed so far, or a negative errno value. */
-int64_t listen_overflows(void);
+[[nodiscard]] int64_t listen_overflows(void);
 
 /*
  * Starts a TCP handshake with a numeric address. Returns a descriptor that becomes writable when
  * there is an answer, or a negative errno value. If the probe is finished within 0.2 s of that, the
  * handshake is never completed, and the listening program sees no connection.
  */
-int port_probe_start(const char *address, int port);
+[[nodiscard]] int port_probe_start(const char *address, int port);
 
 /*
  * Closes `fd`. Returns 0 if the port accepted, -ECONNREFUSED if it is closed, -EINPROGRESS without
  * an answer, or another negative errno value, such as -EACCES if a firewall has rejected it.
  */
-int port_probe_finish(int fd);
+[[nodiscard]] int port_probe_finish(int fd);
 
 /* Returns true if a local address accepts connections on `port`. This does not block. */
 bool port_is_open(const char *address, int port);
@@ -38,11 +38,11 @@ bool port_is_open(const char *address, int port);
  * open, only our own user can listen there, and only with port_bind_shared(). Returns a negative
  * errno value on failure.
  */
-int port_reserve(int port);
+[[nodiscard]] int port_reserve(int port);
 /*
  * Binds a non-blocking socket to a numeric address, which need not be local at the moment. Returns
  * a descriptor that the caller closes, or a negative errno value.
  */
-int port_bind_shared(const char *address, int port);
+[[nodiscard]] int port_bind_shared(const char *address, int port);
 
 #endif

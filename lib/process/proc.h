@@ -31,7 +31,7 @@ enum proc_state {
  * Reads the identity of a running process. Returns 0, -ESRCH if it is gone or a zombie, or another
  * negative errno value.
  */
-int proc_identify(pid_t pid, struct proc_id *id);
+[[nodiscard]] int proc_identify(pid_t pid, struct proc_id *id);
 enum proc_state proc_check(const struct proc_id *id);
 /*
  * Returns true if the process was killed and no longer runs its own code, but still exists. The
@@ -86,7 +86,7 @@ bool proc_has_open_file(pid_t pid, const char *pattern);
  * Returns a descriptor under which the process has the same file open as our own `fd`, -ENOENT if
  * it has none, or another -errno if that cannot be seen. The search begins with `guess`.
  */
-int proc_find_descriptor(pid_t pid, int fd, int guess);
+[[nodiscard]] int proc_find_descriptor(pid_t pid, int fd, int guess);
 
 /* Returns true if the working directory of the process is seen to be deleted or mounted over. */
 bool proc_has_lost_directory(pid_t pid);
@@ -96,8 +96,8 @@ bool proc_has_lost_directory(pid_t pid);
  * newline. They return 0 or a negative errno value. proc_load() returns -ENOENT if the file does
  * not exist and -EINVAL if it is malformed.
  */
-int proc_save(const char *path, const struct proc_id *id);
-int proc_load(const char *path, struct proc_id *id);
+[[nodiscard]] int proc_save(const char *path, const struct proc_id *id);
+[[nodiscard]] int proc_load(const char *path, struct proc_id *id);
 
 struct proc_spec {
     const char *const *argv; /* argv[0] is the path of the program. */
@@ -130,40 +130,40 @@ struct proc_spec {
  * program or user does not exist, -ESRCH if the program exited immediately (see its log), or
  * another negative errno value.
  */
-int proc_start(const struct proc_spec *spec, struct proc_id *id);
+[[nodiscard]] int proc_start(const struct proc_spec *spec, struct proc_id *id);
 /*
  * Unblocks all signals and replaces this process with another program, keeping the PID. Returns
  * only on failure, with a negative errno value.
  */
-int proc_exec(const char *path, char *const *argv);
+[[nodiscard]] int proc_exec(const char *path, char *const *argv);
 
 /*
  * Waits for a process to exit. Returns 0 once it is gone, -EBUSY if it is stuck at the deadline
  * (see proc_is_stuck()), -ETIMEDOUT, or another negative errno value.
  */
-int proc_wait_gone(const struct proc_id *id, struct deadline deadline);
+[[nodiscard]] int proc_wait_gone(const struct proc_id *id, struct deadline deadline);
 /*
  * Sends a signal to the process and never to a later one with the same PID. Returns 0, -ESRCH if
  * it is gone, or another negative errno value.
  */
-int proc_signal(const struct proc_id *id, int signal);
+[[nodiscard]] int proc_signal(const struct proc_id *id, int signal);
 /*
  * Terminates a process. It sends `signal` unless that is 0, waits for `grace_ms`, then sends
  * SIGKILL and waits until the deadline, but for at least 300 ms. Returns 0 if the process is gone
  * or is exiting at the deadline, -EBUSY if it is stuck, -ETIMEDOUT, or another negative errno
  * value.
  */
-int proc_terminate(const struct proc_id *id, int signal, int64_t grace_ms,
-                   struct deadline deadline);
+[[nodiscard]] int proc_terminate(const struct proc_id *id, int signal, int64_t grace_ms,
+                                 struct deadline deadline);
 /* Describes an error from proc_terminate() for an exit reason. The string is static. */
 const char *proc_terminate_error(int rc);
 /*
  * Sends SIGKILL and waits until the process is dying or gone. Returns 0, -ETIMEDOUT, or another
  * negative errno value.
  */
-int proc_kill(const struct proc_id *id, struct deadline deadline);
+[[nodiscard]] int proc_kill(const struct proc_id *id, struct deadline deadline);
 
 /* Appends the command line of a process to *arguments. Returns 0 or a negative errno value. */
-int proc_arguments(pid_t pid, struct strlist *arguments);
+[[nodiscard]] int proc_arguments(pid_t pid, struct strlist *arguments);
 
 #endif

@@ -42,10 +42,11 @@ struct run_result {
  * errno value if it could not be run. The caller must always clear *result, which contains the
  * partial output after a timeout.
  */
-int run_program(const char *const *argv, struct deadline deadline, struct run_result *result);
+[[nodiscard]] int run_program(const char *const *argv, struct deadline deadline,
+                              struct run_result *result);
 /* Works like run_program(), with additional options. */
-int run_program_as(const struct run_options *options, const char *const *argv,
-                   struct run_result *result);
+[[nodiscard]] int run_program_as(const struct run_options *options, const char *const *argv,
+                                 struct run_result *result);
 /*
  * Returns the path of a program in the standard directories, regardless of PATH, or NULL if it is
  * not installed. The result is valid until the process exits. This is thread-safe.
@@ -69,13 +70,13 @@ void run_clear(struct run_result *result);
  * end with it. The caller must have no other threads, and the function must keep its own deadlines.
  * Returns the function's result (0 to 255), -EINTR if a signal killed the child, or another -errno.
  */
-int run_function(int (*function)(const void *data), const void *data);
+[[nodiscard]] int run_function(int (*function)(const void *data), const void *data);
 /*
  * Does the same, and returns what the function has written to `out`, even if it has failed. *output
  * stays NULL if that exceeds `limit` bytes or cannot be read. The caller frees it.
  */
-int run_function_output(int (*function)(const void *data, FILE *out), const void *data,
-                        size_t limit, char **output);
+[[nodiscard]] int run_function_output(int (*function)(const void *data, FILE *out),
+                                      const void *data, size_t limit, char **output);
 
 /*
  * Starts a function in a child process that survives this one and its terminal. The child has
@@ -83,6 +84,7 @@ int run_function_output(int (*function)(const void *data, FILE *out), const void
  * must have no other threads. It closes that descriptor, and reaps the child unless it exits first.
  * Returns the child's PID, or -errno.
  */
-pid_t run_detached(void (*function)(void *data, int to_parent), void *data, int *from_child);
+[[nodiscard]] pid_t run_detached(void (*function)(void *data, int to_parent), void *data,
+                                 int *from_child);
 
 #endif

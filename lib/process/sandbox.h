@@ -34,7 +34,7 @@ bool sandbox_has_landlock(void);
  * Prepares a sandbox in which the program can write only to /dev/null and to its settings in /proc.
  * Returns 0 or a negative errno value. The caller closes the sandbox in either case.
  */
-int sandbox_open(struct sandbox *sandbox);
+[[nodiscard]] int sandbox_open(struct sandbox *sandbox);
 void sandbox_close(struct sandbox *sandbox);
 #define SANDBOX_CLOSED  ((struct sandbox){.ruleset = -1})
 #define cleanup_sandbox __attribute__((cleanup(sandbox_close)))

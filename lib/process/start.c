@@ -150,7 +150,7 @@ static int wait_for_exec(int status_fd, struct proc_id *id)
     int identify_rc = proc_identify(status.pid, id);
 
     if (rc && identify_rc == 0)
-        proc_signal(id, SIGKILL); /* The process is stuck before exec. */
+        (void)proc_signal(id, SIGKILL); /* The process is stuck before exec. */
     if (rc == 0)
         rc = status.error ? -status.error : identify_rc;
     if (rc)

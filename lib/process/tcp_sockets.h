@@ -27,7 +27,8 @@ typedef void tcp_socket_fn(void *data, const struct inet_diag_msg *entry);
  * mask of bits such as 1 << TCP_ESTABLISHED, and `port` is the local port or 0 for any. Returns 0
  * or a negative errno value.
  */
-int tcp_sockets_visit(uint8_t family, uint32_t states, int port, tcp_socket_fn *visit, void *data);
+[[nodiscard]] int tcp_sockets_visit(uint8_t family, uint32_t states, int port, tcp_socket_fn *visit,
+                                    void *data);
 
 union socket_address {
     struct sockaddr any;
@@ -41,7 +42,8 @@ typedef int (*socket_name_fn)(int fd, struct sockaddr *address, socklen_t *size)
  * Gets one address of a socket, using getpeername() or getsockname(). *port is 0 for a Unix socket.
  * Returns 0 or a negative errno value.
  */
-int socket_get_address(int fd, socket_name_fn name, char host[INET6_ADDRSTRLEN], int *port);
+[[nodiscard]] int socket_get_address(int fd, socket_name_fn name, char host[INET6_ADDRSTRLEN],
+                                     int *port);
 
 /* Returns false unless `host` is a numeric address and `port` is in range. */
 bool socket_make_address(const char *host, int port, union socket_address *address);

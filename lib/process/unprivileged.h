@@ -28,8 +28,8 @@ struct unprivileged {
  * exited, -EBADMSG if the reply is too large or malformed, or an error of proc_start(). After a
  * failure the program has been killed, and the next call starts it again.
  */
-int unprivileged_call(struct unprivileged *child, const struct strlist *request,
-                      struct deadline deadline, struct strlist *reply);
+[[nodiscard]] int unprivileged_call(struct unprivileged *child, const struct strlist *request,
+                                    struct deadline deadline, struct strlist *reply);
 /* Kills the program if it is running. */
 void unprivileged_close(struct unprivileged *child);
 #define cleanup_unprivileged __attribute__((cleanup(unprivileged_close)))

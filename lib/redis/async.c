@@ -113,9 +113,11 @@ static void set_timer(struct redis_async *connection)
 static void set_events(struct redis_async *connection)
 {
     short events = redis_wire_events(&connection->wire);
+    bool has_changed = connection->watch && connection->watched_events != events;
 
-    if (connection->watch && connection->watched_events != events)
-        loop_watch_events(connection->watch, events);
+    /* The next command tries again. Those that are pending run into their deadlines. */
+    if (has_changed && loop_watch_events(connection->watch, events))
+        return;
     connection->watched_events = events;
 }
 

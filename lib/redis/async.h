@@ -38,9 +38,9 @@ struct redis_async_events {
  * is a name, since resolving it would block, or another negative errno value. On failure
  * *connection is NULL.
  */
-int redis_async_open(struct loop *loop, const struct redis_endpoint *endpoint, int64_t timeout_ms,
-                     const struct redis_async_events *events, void *data,
-                     struct redis_async **connection);
+[[nodiscard]] int redis_async_open(struct loop *loop, const struct redis_endpoint *endpoint,
+                                   int64_t timeout_ms, const struct redis_async_events *events,
+                                   void *data, struct redis_async **connection);
 /*
  * Closes and frees the connection. No more callbacks run, not even for pending commands. NULL is
  * ignored.
@@ -72,8 +72,8 @@ typedef void (*redis_reply_fn)(void *data, const struct redis_reply *reply);
  * after a timeout. `fn` may be NULL. Returns 0, -ENOTCONN if the connection is not up, or -EBUSY if
  * REDIS_ASYNC_PENDING_MAX commands are pending.
  */
-int redis_async_command(struct redis_async *connection, int64_t timeout_ms, redis_reply_fn fn,
-                        void *data, const char *const *argv);
+[[nodiscard]] int redis_async_command(struct redis_async *connection, int64_t timeout_ms,
+                                      redis_reply_fn fn, void *data, const char *const *argv);
 /* Works like redis_async_command(), with the command as variable arguments. */
 #define redis_async_command_args(connection, timeout_ms, fn, data, ...)                            \
     redis_async_command(connection, timeout_ms, fn, data,                                          \

@@ -53,8 +53,8 @@ struct redis_client;
  * On failure *client is NULL, and *problem gives the address and the cause, but never the password.
  * The caller frees it.
  */
-int redis_client_open(const struct redis_endpoint *endpoint, struct deadline deadline,
-                      struct redis_client **client, char **problem);
+[[nodiscard]] int redis_client_open(const struct redis_endpoint *endpoint, struct deadline deadline,
+                                    struct redis_client **client, char **problem);
 void redis_client_close(struct redis_client **client); /* Sets *client to NULL. */
 #define cleanup_redis_client __attribute__((cleanup(redis_client_close)))
 /* Returns true if this error from redis_client_open() proves that a server is running. */
@@ -96,8 +96,8 @@ static inline bool redis_error_is_permanent(const char *text)
  * Returns 0 on success, -EREMOTEIO for an error reply, or -ENOTCONN if `client` is NULL. After
  * -ETIMEDOUT, -ECONNRESET or -EPROTO, *reply is empty and the connection is unusable.
  */
-int redis_command(struct redis_client *client, struct deadline deadline, struct strlist *reply,
-                  const char *const *argv);
+[[nodiscard]] int redis_command(struct redis_client *client, struct deadline deadline,
+                                struct strlist *reply, const char *const *argv);
 /* Takes the command as arguments: redis_command_args(c, d, &reply, "CONFIG", "GET", "dir"). */
 #define redis_command_args(client, deadline, reply, ...)                                           \
     redis_command(client, deadline, reply, (const char *const[]){__VA_ARGS__, nullptr})
@@ -105,14 +105,14 @@ int redis_command(struct redis_client *client, struct deadline deadline, struct 
  * Works like redis_command(), but sends the command `first` in the same write, so that the server
  * executes both without serving another client in between. The reply to `first` is ignored.
  */
-int redis_command_after(struct redis_client *client, struct deadline deadline,
-                        const char *const *first, const char *const *argv);
+[[nodiscard]] int redis_command_after(struct redis_client *client, struct deadline deadline,
+                                      const char *const *first, const char *const *argv);
 /*
  * Works like redis_command() for the sections of INFO that info.h lists. On success, `reply` has
  * one element with all of them, which describe the same moment.
  */
-int redis_command_info(struct redis_client *client, struct deadline deadline,
-                       struct strlist *reply);
+[[nodiscard]] int redis_command_info(struct redis_client *client, struct deadline deadline,
+                                     struct strlist *reply);
 /* Returns the value of `field` in a reply of field/value pairs, or NULL if it is absent. */
 const char *redis_field(const struct strlist *reply, const char *field);
 

@@ -23,8 +23,8 @@ struct redis_conf;
  * that is not regular, or another negative errno value. On failure *problem names the file, the
  * line number and the cause, but never the contents of the line. The caller frees it.
  */
-int redis_conf_read(const char *path, const struct privileges *privileges, struct redis_conf **conf,
-                    char **problem);
+[[nodiscard]] int redis_conf_read(const char *path, const struct privileges *privileges,
+                                  struct redis_conf **conf, char **problem);
 void redis_conf_free(struct redis_conf **conf); /* Sets *conf to NULL. */
 #define cleanup_redis_conf __attribute__((cleanup(redis_conf_free)))
 

@@ -40,14 +40,14 @@ struct credentials { /* Fields that are not set are NULL. */
  * errno value. On failure *out is empty, and *problem names the file and line but never a value.
  * The caller frees *problem.
  */
-int credentials_read(const char *path, struct credentials *out, char **problem);
+[[nodiscard]] int credentials_read(const char *path, struct credentials *out, char **problem);
 void credentials_clear(struct credentials *credentials);
 
 /*
  * Opens a file with the checks of credentials_read(). Returns a descriptor that the caller closes,
  * or fails like that function.
  */
-int credentials_open(const char *path, char **problem);
+[[nodiscard]] int credentials_open(const char *path, char **problem);
 /*
  * Returns the field for a key of an auth_file, or NULL if there is no such key. *is_quoted says
  * whether the value needs credentials_unquote().

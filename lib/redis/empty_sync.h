@@ -11,15 +11,15 @@
 #define REDIS_EMPTY_SYNC_HOST "127.0.0.1"
 
 /* Returns a socket that listens on a free port of that host, or -errno. The caller closes it. */
-int redis_empty_sync_listen(int *port);
+[[nodiscard]] int redis_empty_sync_listen(int *port);
 
 /*
  * Lets one replica connect without TLS. Returns the link's descriptor, which the caller closes,
  * -ENODATA if it asks for a full sync, -ETIMEDOUT, or another negative errno value.
  */
-int redis_empty_sync_accept(int listener, struct deadline deadline);
+[[nodiscard]] int redis_empty_sync_accept(int listener, struct deadline deadline);
 
 /* Likewise, but ends the link, and blocks until the replica has closed it. Returns 0 then. */
-int redis_empty_sync_serve(int listener, struct deadline deadline);
+[[nodiscard]] int redis_empty_sync_serve(int listener, struct deadline deadline);
 
 #endif

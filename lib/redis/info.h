@@ -108,7 +108,7 @@ struct redis_info {
 /* Appends the reply for one section to *text, which is reallocated. Either may be NULL. */
 void redis_info_append(char **text, const char *section);
 /* Parses INFO output. Returns 0, or -EINVAL if `text` is NULL or contains no known field. */
-int redis_info_parse(const char *text, struct redis_info *info);
+[[nodiscard]] int redis_info_parse(const char *text, struct redis_info *info);
 /* Returns true if the server, as a primary, would reject writes with an OOM error. */
 bool redis_info_is_out_of_memory(const struct redis_info *info);
 /*

@@ -24,7 +24,8 @@ struct redis_snapshot {
  * server is silent for 30 s, -EREMOTEIO if the server refuses, or another -errno. After a failure
  * the caller frees *problem.
  */
-int redis_snapshot_download(const struct redis_endpoint *endpoint, struct deadline deadline,
-                            struct redis_snapshot *snapshot, char **problem);
+[[nodiscard]] int redis_snapshot_download(const struct redis_endpoint *endpoint,
+                                          struct deadline deadline, struct redis_snapshot *snapshot,
+                                          char **problem);
 
 #endif

@@ -15,12 +15,12 @@ struct redis_tls;
  * installed, or -ENOKEY if a file is unusable (see redis_tls_problem()). *tls is always set, and
  * the caller frees it.
  */
-int redis_tls_new(const struct redis_tls_files *files, struct redis_tls **tls);
+[[nodiscard]] int redis_tls_new(const struct redis_tls_files *files, struct redis_tls **tls);
 /*
  * Starts a client session on a connected socket, which the caller still owns. Returns 0 or a
  * negative errno value.
  */
-int redis_tls_begin(struct redis_tls *tls, int fd);
+[[nodiscard]] int redis_tls_begin(struct redis_tls *tls, int fd);
 /* Frees the TLS state. NULL is ignored. */
 void redis_tls_free(struct redis_tls *tls);
 
@@ -32,8 +32,10 @@ void redis_tls_free(struct redis_tls *tls);
  * Errors are -EKEYREJECTED if either side rejects the other's certificate, -EPROTO if the peer does
  * not speak TLS, -ECONNRESET if it closed the connection, or another negative errno value.
  */
-ssize_t redis_tls_send(struct redis_tls *tls, const char *bytes, size_t length, bool *wants_write);
-ssize_t redis_tls_receive(struct redis_tls *tls, char *bytes, size_t size, bool *wants_write);
+[[nodiscard]] ssize_t redis_tls_send(struct redis_tls *tls, const char *bytes, size_t length,
+                                     bool *wants_write);
+[[nodiscard]] ssize_t redis_tls_receive(struct redis_tls *tls, char *bytes, size_t size,
+                                        bool *wants_write);
 
 /*
  * Returns the expiry of the peer's certificate as a Unix time, or 0 if there is none yet or `tls`
@@ -56,14 +58,14 @@ enum redis_tls_side {
 #define REDIS_TLS_FINGERPRINT_SIZE 41
 
 /* Use this instead of redis_tls_begin(). Returns 0 or -errno. */
-int redis_tls_begin_test(struct redis_tls *tls, int fd, enum redis_tls_side side);
+[[nodiscard]] int redis_tls_begin_test(struct redis_tls *tls, int fd, enum redis_tls_side side);
 /* Advances the handshake. Returns 1 once it is complete, and otherwise as redis_tls_send(). */
-int redis_tls_handshake(struct redis_tls *tls, bool *wants_write);
+[[nodiscard]] int redis_tls_handshake(struct redis_tls *tls, bool *wants_write);
 /*
  * Closes the session. Returns 0 while the server's reaction is pending, -EKEYREJECTED if it has
  * rejected our certificate, and 1 otherwise.
  */
-int redis_tls_shutdown(struct redis_tls *tls, bool *wants_write);
+[[nodiscard]] int redis_tls_shutdown(struct redis_tls *tls, bool *wants_write);
 /* Returns a static text that says why the peer's certificate failed verification, or NULL. */
 const char *redis_tls_verify_error(const struct redis_tls *tls);
 /* Adds the issuer of each certificate that the server has sent. */
@@ -98,8 +100,8 @@ void redis_tls_files_clear(struct redis_tls_files *files);
  * the path *copy. On failure, returns a negative errno value and sets *problem. The caller frees
  * both strings.
  */
-int redis_tls_copy(const struct privileges *user, const char *file, const char *directory,
-                   char **copy, char **problem);
+[[nodiscard]] int redis_tls_copy(const struct privileges *user, const char *file,
+                                 const char *directory, char **copy, char **problem);
 /* Returns the text of such a copy, or NULL on failure. The caller frees it. */
 char *redis_tls_read(const struct privileges *user, const char *file, const char *directory);
 /* Does the same for the certificate chain followed by its key. The text is a secret. */

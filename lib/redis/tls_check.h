@@ -29,7 +29,7 @@ struct tls_test {
  * file cannot be loaded, -EKEYREJECTED if one side rejects the other, or another -errno. On failure
  * *problem names the file and the reason; the caller frees it.
  */
-int tls_test_locally(const struct tls_test *test, char **problem);
+[[nodiscard]] int tls_test_locally(const struct tls_test *test, char **problem);
 
 /* This is the outcome of a handshake with a running server. */
 struct tls_peer {
@@ -46,8 +46,8 @@ void tls_peer_clear(struct tls_peer *peer);
  * 0 if *peer holds a verdict, -EPROTO if the server does not speak TLS, -ENOKEY if the files cannot
  * be loaded, or another -errno if the server was not reached. The caller clears *peer in any case.
  */
-int tls_test_server(const struct redis_tls_files *client, const char *host, int port,
-                    struct deadline deadline, struct tls_peer *peer);
+[[nodiscard]] int tls_test_server(const struct redis_tls_files *client, const char *host, int port,
+                                  struct deadline deadline, struct tls_peer *peer);
 
 /* ---- Certificate renewal for Redis and Sentinel ---- */
 

@@ -29,7 +29,8 @@ struct redis_wire { /* The reader points to this struct, so it must not be moved
  * Returns 0, -EAGAIN if the backlog of the Unix socket is full, or an error of redis_client_open().
  * The caller must always call redis_wire_close().
  */
-int redis_wire_open(struct redis_wire *wire, const struct redis_endpoint *endpoint, bool resolve);
+[[nodiscard]] int redis_wire_open(struct redis_wire *wire, const struct redis_endpoint *endpoint,
+                                  bool resolve);
 /* Takes ownership of a non-blocking socket that a peer has connected to, and sends no greeting. */
 void redis_wire_adopt(struct redis_wire *wire, int fd);
 void redis_wire_close(struct redis_wire *wire);
@@ -43,19 +44,19 @@ short redis_wire_events(const struct redis_wire *wire);
  * listening process belongs to another user, or another negative errno value if the connection has
  * failed.
  */
-int redis_wire_pump(struct redis_wire *wire);
+[[nodiscard]] int redis_wire_pump(struct redis_wire *wire);
 /*
  * Works like redis_wire_pump(), but returns the received bytes instead of parsing them. Returns
  * their number, 0 if none have arrived, or -errno.
  */
-ssize_t redis_wire_transfer(struct redis_wire *wire, char *bytes, size_t size);
+[[nodiscard]] ssize_t redis_wire_transfer(struct redis_wire *wire, char *bytes, size_t size);
 /*
  * Appends the next complete reply, if there is one, to *elements. Arrays are flattened depth first,
  * and nil or an empty array yields NULL. Returns 0, -EREMOTEIO for an error reply, whose text is
  * the only element, or -EPROTO if the reply is malformed or too large. A single string that is too
  * large counts as an error reply.
  */
-int redis_wire_reply(struct redis_wire *wire, struct strlist *elements);
+[[nodiscard]] int redis_wire_reply(struct redis_wire *wire, struct strlist *elements);
 /* Describes a connection error. The string is valid until the connection is closed. */
 const char *redis_wire_problem(const struct redis_wire *wire, int rc);
 
@@ -66,6 +67,6 @@ enum redis_error redis_error_of(const char *text);
  * connection is usable, -EACCES if the password is wrong or missing, or -EUSERS if the server has
  * reached maxclients.
  */
-int redis_wire_check_greeting(bool has_password, const char *text);
+[[nodiscard]] int redis_wire_check_greeting(bool has_password, const char *text);
 
 #endif

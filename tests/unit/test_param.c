@@ -170,7 +170,7 @@ static void defaults_are_formatted(void **state)
     struct sample_params params = {.config = nullptr};
     cleanup_free char *problems = nullptr, *none = nullptr, *off = nullptr;
 
-    params_parse(sample_params, &params, given_source, given, &problems);
+    assert_int_equal(params_parse(sample_params, &params, given_source, given, &problems), 0);
     none = param_text(sample_param("config"), &params);
     off = param_text(sample_param("tls"), &params);
     assert_string_equal(none, "");

@@ -434,8 +434,8 @@ static void busy_server_is_alive(void **state)
 
         scratch_forget();
         prctl(PR_SET_PDEATHSIG, SIGKILL);
-        redis_command_args(other, test_deadline(), nullptr, "EVAL", "while true do end", "0",
-                           nullptr);
+        (void)redis_command_args(other, test_deadline(), nullptr, "EVAL", "while true do end", "0",
+                                 nullptr);
         redis_client_close(&other);
         _exit(0);
     }

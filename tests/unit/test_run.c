@@ -205,7 +205,7 @@ static void program_dies_with_its_parent(void **state)
         struct run_result result;
 
         scratch_forget();
-        run_program(argv, test_deadline(), &result);
+        (void)run_program(argv, test_deadline(), &result);
         _exit(0);
     }
     wait_for(file_read(path, 64, &text) == 0);

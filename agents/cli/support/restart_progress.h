@@ -14,9 +14,11 @@ char *restart_progress_path(const char *resource);
  * Appends the recorded nodes, unless the file is missing or belongs to another value of --run.
  * Returns 0, -EBADMSG if the file is damaged, or another -errno.
  */
-int restart_progress_read(const char *path, const char *command, struct strlist *nodes);
+[[nodiscard]] int restart_progress_read(const char *path, const char *command,
+                                        struct strlist *nodes);
 
 /* Replaces the file. Returns 0 or -errno. */
-int restart_progress_write(const char *path, const char *command, const struct strlist *nodes);
+[[nodiscard]] int restart_progress_write(const char *path, const char *command,
+                                         const struct strlist *nodes);
 
 #endif

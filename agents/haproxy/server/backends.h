@@ -92,12 +92,12 @@ struct backends *backends_parse(const char *text);
 struct backends *backends_load(const char *run_dir);
 
 /* Replaces the file atomically. The caller must hold the lock. Returns 0 or -errno. */
-int backends_save(const char *run_dir, const struct backends *backends);
+[[nodiscard]] int backends_save(const char *run_dir, const struct backends *backends);
 
 /*
  * Takes the lock that keeps a change of the route and a start or reload of HAProxy apart. Returns a
  * descriptor that the caller closes to release it, -ETIMEDOUT, or another -errno.
  */
-int backends_lock(const char *run_dir, struct deadline deadline);
+[[nodiscard]] int backends_lock(const char *run_dir, struct deadline deadline);
 
 #endif

@@ -19,7 +19,7 @@ void haproxy_command_line(const struct haproxy_server *server, const char *mode,
  * set. Returns 0, -EAGAIN if a host name cannot be resolved at the moment, or another -errno. On
  * failure it sets *problem, which the caller frees.
  */
-int haproxy_config_check(const struct haproxy_server *server, char **problem);
+[[nodiscard]] int haproxy_config_check(const struct haproxy_server *server, char **problem);
 /*
  * Returns a checksum of the files' names and contents, which the caller frees, or NULL if they
  * cannot be read.

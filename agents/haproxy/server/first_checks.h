@@ -36,8 +36,10 @@ void first_checks_expect(struct first_checks *checks, const struct haproxy_serve
  * Acts on the statistics of `server->worker`. Returns the number of servers that have no result
  * yet, -EAGAIN if another worker has responded, or another -errno. It can be repeated after either.
  */
-int first_checks_step(struct first_checks *checks, const struct haproxy_server *server,
-                      const struct haproxy_stat *stat, const struct backends *backends);
+[[nodiscard]] int first_checks_step(struct first_checks *checks,
+                                    const struct haproxy_server *server,
+                                    const struct haproxy_stat *stat,
+                                    const struct backends *backends);
 
 /*
  * Takes steps until every server has a result, or for `wait_ms`, but at least one. It leaves the

@@ -20,7 +20,7 @@ enum ocf_exit haproxy_launch(struct haproxy_server *server);
  * Returns 0, -ESRCH if HAProxy has exited, or another -errno if the previous configuration is still
  * running. On failure it sets *problem, which the caller frees.
  */
-int haproxy_reload(struct haproxy_server *server, char **problem);
+[[nodiscard]] int haproxy_reload(struct haproxy_server *server, char **problem);
 /*
  * Closes the listeners, drains sessions for up to drain_timeout, and terminates all remaining
  * processes. The PID in server->process may be 0. On failure it sets the exit reason.

@@ -41,7 +41,8 @@ struct haproxy_processes haproxy_list_processes(const struct haproxy_server *ser
  *
  * Both must be NULL on entry, and the caller frees them. Returns 0 or -errno.
  */
-int haproxy_check_vips(const struct haproxy_server *server, char **unreachable, char **stale_bind);
+[[nodiscard]] int haproxy_check_vips(const struct haproxy_server *server, char **unreachable,
+                                     char **stale_bind);
 
 /* Returns an exit reason that names who listens on the port, or NULL. The caller frees it. */
 char *haproxy_port_owner(const struct haproxy_server *server, int port);

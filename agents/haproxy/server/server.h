@@ -47,6 +47,7 @@ char *haproxy_socket(const struct ocf_context *context);
  * worker's health checks have results. Returns 0, -EAGAIN if HAProxy is stopping, or an error of
  * haproxy_request().
  */
-int haproxy_poll(struct haproxy_server *server, struct deadline deadline, const char *last);
+[[nodiscard]] int haproxy_poll(struct haproxy_server *server, struct deadline deadline,
+                               const char *last);
 
 #endif

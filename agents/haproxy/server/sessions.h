@@ -26,21 +26,22 @@ bool sessions_next_client(char **sessions, const struct strlist *servers,
  * Disconnects those clients. `reply` is the output of `show info;show sess`, and is modified.
  * Returns their number, or -errno.
  */
-int sessions_disconnect(const struct haproxy_server *server, const struct strlist *servers,
-                        char *reply);
+[[nodiscard]] int sessions_disconnect(const struct haproxy_server *server,
+                                      const struct strlist *servers, char *reply);
 
 /*
  * Resets the connections that contradict a route in all workers except `server->worker`. Those from
  * before a reload take no commands. If a route has a gate and awaits a primary, that includes all
  * readers. `finishing` is as in watch/plan.h. Returns 0 or -errno.
  */
-int sessions_reset_old_workers(const struct haproxy_server *server, const struct route *route,
-                               const char *finishing);
+[[nodiscard]] int sessions_reset_old_workers(const struct haproxy_server *server,
+                                             const struct route *route, const char *finishing);
 
 /*
  * Resets the connections of those workers to replicas with incomplete data. That is right for any
  * backend, and whether or not there is a primary. Returns 0 or -errno.
  */
-int sessions_reset_incomplete(const struct haproxy_server *server, const struct route *route);
+[[nodiscard]] int sessions_reset_incomplete(const struct haproxy_server *server,
+                                            const struct route *route);
 
 #endif

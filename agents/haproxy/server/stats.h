@@ -16,8 +16,8 @@
  * listens, -ECONNRESET if the connection is closed without a reply (as during a reload), -EPERM if
  * another user owns the socket, -EFBIG if the reply exceeds 16 MiB, -ETIMEDOUT, or another -errno.
  */
-int haproxy_request(const char *socket_path, const char *commands, struct deadline deadline,
-                    char **reply);
+[[nodiscard]] int haproxy_request(const char *socket_path, const char *commands,
+                                  struct deadline deadline, char **reply);
 
 /* Returns the PID in a `show info` reply, or 0 if there is none or that worker is stopping. */
 pid_t haproxy_worker_pid(const char *reply);
@@ -48,7 +48,7 @@ struct haproxy_stat {
  * Parses the output of `show stat`, which may follow the output of other commands. Returns 0, or
  * -EINVAL if it is missing or truncated. Call haproxy_stat_clear() in either case.
  */
-int haproxy_stat_read(const char *reply, struct haproxy_stat *stat);
+[[nodiscard]] int haproxy_stat_read(const char *reply, struct haproxy_stat *stat);
 void haproxy_stat_clear(struct haproxy_stat *stat);
 #define cleanup_haproxy_stat __attribute__((cleanup(haproxy_stat_clear)))
 #define for_each_row(cursor, stat)                                                                 \

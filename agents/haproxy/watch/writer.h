@@ -46,6 +46,6 @@ struct writer {
 };
 
 /* Runs one pass. Returns 0 if HAProxy was seen to match all routes, or else -errno. */
-int writer_apply(struct writer *writer);
+[[nodiscard]] int writer_apply(struct writer *writer);
 
 #endif

@@ -64,8 +64,8 @@ enum ocf_exit redis_shutdown(const struct redis_server *server, struct redis_vie
  * directory or else in the state directory. This ends redis-watch, and the server must be
  * stopped afterwards. Returns 0 or -errno, and logs a failure.
  */
-int redis_rescue_dataset(const struct redis_server *server, struct redis_view *view,
-                         struct deadline deadline);
+[[nodiscard]] int redis_rescue_dataset(const struct redis_server *server, struct redis_view *view,
+                                       struct deadline deadline);
 
 /* ---- crash_report.c ---- */
 

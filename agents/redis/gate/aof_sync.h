@@ -41,8 +41,8 @@ struct aof_sync {
  * If the gate's user may not read the files, as with a server that runs as root, the result is 0
  * without an extent. Only the server's own sync and the checks of redis-watch then count.
  */
-int aof_sync_run(struct aof_sync *sync, const struct aof_sync_request *request,
-                 const struct watermark *previous, struct watermark *mark);
+[[nodiscard]] int aof_sync_run(struct aof_sync *sync, const struct aof_sync_request *request,
+                               const struct watermark *previous, struct watermark *mark);
 void aof_sync_close(struct aof_sync *sync);
 
 #endif

@@ -33,13 +33,13 @@ void channel_open(struct channel *channel, int fd, const uint8_t key[GATE_KEY_SI
 void channel_close(struct channel *channel);
 
 /* These send the primary's greeting, and a request or its answer. They return 0 or -errno. */
-int channel_greet(struct channel *channel);
-int channel_send(struct channel *channel, struct recorder_mark mark);
+[[nodiscard]] int channel_greet(struct channel *channel);
+[[nodiscard]] int channel_send(struct channel *channel, struct recorder_mark mark);
 
 /*
  * Reads from the socket, and answers the primary's greeting. Returns 0 if it has set *mark, -EAGAIN
  * if none has arrived, -EKEYREJECTED if the line is not authentic, or another -errno.
  */
-int channel_receive(struct channel *channel, struct recorder_mark *mark);
+[[nodiscard]] int channel_receive(struct channel *channel, struct recorder_mark *mark);
 
 #endif

@@ -36,7 +36,7 @@ void gate_writer_on_position(struct gate_writer *writer, const struct barrier_po
 
 /* Begins a write if one is due. Returns 0, or the -errno of a write or sync that has ever failed.
  */
-int gate_writer_update(struct gate_writer *writer);
+[[nodiscard]] int gate_writer_update(struct gate_writer *writer);
 
 /* Returns true while a query or a write is outstanding that may raise the confirmed offset. */
 bool gate_writer_is_busy(const struct gate_writer *writer);

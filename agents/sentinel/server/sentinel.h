@@ -85,7 +85,7 @@ void sentinel_server_close(struct sentinel_server *server);
 #define cleanup_sentinel_server __attribute__((cleanup(sentinel_server_close)))
 
 /* Saves server->self. Returns 0 or -errno. */
-int sentinel_identity_write(const struct sentinel_server *server);
+[[nodiscard]] int sentinel_identity_write(const struct sentinel_server *server);
 
 /*
  * Returns the exit reason for a file in the state directory that exists but cannot be used, or
@@ -98,8 +98,8 @@ struct deadline sentinel_deadline(const struct sentinel_server *server);
 /* Returns the local endpoint for SENTINEL_USER. Its strings belong to `server`. */
 struct redis_endpoint sentinel_endpoint(const struct sentinel_server *server);
 /* Connects to that endpoint. Returns 0, or -errno with *problem set; the caller frees it. */
-int sentinel_connect(const struct sentinel_server *server, struct redis_client **client,
-                     char **problem);
+[[nodiscard]] int sentinel_connect(const struct sentinel_server *server,
+                                   struct redis_client **client, char **problem);
 
 /*
  * Starts Sentinel with the generated configuration and waits until it responds. On success it sets
@@ -176,8 +176,10 @@ enum ocf_exit sentinel_stop_foreign(const struct sentinel_server *server,
  * since the last call. `other_sentinels` is the number of peers that Sentinel knows, or -1 right
  * after its start. Returns 0, or -errno with *problem set; the caller frees it.
  */
-int sentinel_configure(const struct sentinel_server *server, const struct sentinel_redis *redis,
-                       struct redis_client *client, int other_sentinels, char **problem);
+[[nodiscard]] int sentinel_configure(const struct sentinel_server *server,
+                                     const struct sentinel_redis *redis,
+                                     struct redis_client *client, int other_sentinels,
+                                     char **problem);
 /* Returns true if sentinel_configure() is known to have applied these credentials. */
 bool sentinel_has_credentials(const struct sentinel_server *server,
                               const struct sentinel_redis *redis);

@@ -125,7 +125,7 @@ int keepalived_set_peer(const struct keepalived *keepalived, uint32_t node, cons
         return rc;
     if (server_recorded(context, &parent) == PROC_ALIVE)
         rc = proc_signal(&parent, SIGHUP);
-    state_file_write_pairs(context->run_dir, PEERS_FILE, &peers);
+    (void)state_file_write_pairs(context->run_dir, PEERS_FILE, &peers);
     return rc;
 }
 

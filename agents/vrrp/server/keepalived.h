@@ -25,23 +25,24 @@ char *keepalived_path(const struct ocf_context *context, const char *suffix);
 bool keepalived_find_child(const struct ocf_context *context, struct proc_id *child);
 
 /* Starts keepalived and waits for its child. Returns 0, -ESRCH if it exits, or another -errno. */
-int keepalived_start(const struct keepalived *keepalived, struct deadline deadline);
+[[nodiscard]] int keepalived_start(const struct keepalived *keepalived, struct deadline deadline);
 
 /*
  * Stops both processes and removes the virtual IP. Within `grace_ms`, keepalived can notify the
  * other nodes, so that one takes over at once. Returns 0 or -errno.
  */
-int keepalived_stop(const struct keepalived *keepalived, int64_t grace_ms,
-                    struct deadline deadline);
+[[nodiscard]] int keepalived_stop(const struct keepalived *keepalived, int64_t grace_ms,
+                                  struct deadline deadline);
 
 /* Records the source address of another node, and reloads if it is new. Returns 0 or -errno. */
-int keepalived_set_peer(const struct keepalived *keepalived, uint32_t node, const char *address);
+[[nodiscard]] int keepalived_set_peer(const struct keepalived *keepalived, uint32_t node,
+                                      const char *address);
 
 /* Forgets all peers. keepalived must not be running. */
 void keepalived_clear_peers(const struct ocf_context *context);
 
 /* Allows or forbids holding the virtual IP, with immediate effect. Returns 0 or -errno. */
-int keepalived_set_eligible(const struct ocf_context *context, bool is_eligible);
+[[nodiscard]] int keepalived_set_eligible(const struct ocf_context *context, bool is_eligible);
 bool keepalived_is_eligible(const struct ocf_context *context);
 
 #endif

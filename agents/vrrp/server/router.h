@@ -32,11 +32,11 @@ struct router {
 enum ocf_exit router_resolve(const struct vrrp_params *params, struct router *router);
 
 /* These return 0 or -errno. Saving NULL removes the file, after which loading returns -ENOENT. */
-int router_save(const struct ocf_context *context, const struct router *router);
-int router_load(const struct ocf_context *context, struct router *router);
+[[nodiscard]] int router_save(const struct ocf_context *context, const struct router *router);
+[[nodiscard]] int router_load(const struct ocf_context *context, struct router *router);
 
 /* Removes the virtual IP from the interface if it is there. Returns 0 or -errno. */
-int router_remove_address(const struct router *router);
+[[nodiscard]] int router_remove_address(const struct router *router);
 
 /* Returns true if the interface is up and has a carrier. */
 bool router_has_carrier(const struct router *router);

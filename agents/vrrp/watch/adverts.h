@@ -16,7 +16,7 @@ struct adverts {
 };
 
 /* Opens a socket, which stays open until the process exits. Returns 0 or -errno. */
-int adverts_open(struct adverts *adverts, const struct router *router);
+[[nodiscard]] int adverts_open(struct adverts *adverts, const struct router *router);
 
 /* Reads what has arrived, and updates the peers' `advert_ms` and this node's `hears`. */
 void adverts_read(struct adverts *adverts, struct vrrp_view *view);

@@ -29,6 +29,6 @@ size_t connections_subtract(const struct connections *set, const struct connecti
                             struct connection *result, size_t capacity);
 
 /* Replaces *set with the established TCP connections to the virtual IP. Returns 0 or -errno. */
-int connections_read(const struct router *router, struct connections *set);
+[[nodiscard]] int connections_read(const struct router *router, struct connections *set);
 
 #endif

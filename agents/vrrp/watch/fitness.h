@@ -16,9 +16,9 @@ struct fitness_monitor;
  * Starts monitoring until the process exits. `haproxy` is the parameter of that name. `on_change`
  * is called when quorum, the majority or the interface may have changed. Returns 0 or -errno.
  */
-int fitness_monitor_open(struct loop *loop, const struct keepalived *keepalived,
-                         const char *haproxy, loop_fn on_change, void *data,
-                         struct fitness_monitor **result);
+[[nodiscard]] int fitness_monitor_open(struct loop *loop, const struct keepalived *keepalived,
+                                       const char *haproxy, loop_fn on_change, void *data,
+                                       struct fitness_monitor **result);
 
 /* Sets `fitness`, `verdict` and `holds`. Returns a static text for FITNESS_NONE, or else NULL. */
 const char *fitness_monitor_read(const struct fitness_monitor *monitor, struct vrrp_member *self);

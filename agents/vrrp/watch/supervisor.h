@@ -26,6 +26,6 @@ void supervisor_open(struct supervisor *supervisor, const struct keepalived *kee
  * Checks keepalived, and must be called every SUPERVISOR_INTERVAL_MS. Returns 0, or -errno if it
  * has been stopped and Pacemaker must recover it.
  */
-int supervisor_check(struct supervisor *supervisor, bool is_eligible, bool holds);
+[[nodiscard]] int supervisor_check(struct supervisor *supervisor, bool is_eligible, bool holds);
 
 #endif

@@ -19,7 +19,7 @@
  * running (as on a remote node), or another -errno. On failure `out` is unchanged, and *problem is
  * a message that the caller frees.
  */
-int node_address(const struct ocf_context *context, const char *param, char *out, size_t size,
-                 char **problem);
+[[nodiscard]] int node_address(const struct ocf_context *context, const char *param, char *out,
+                               size_t size, char **problem);
 
 #endif

@@ -23,8 +23,8 @@ char *helper_path(const struct ocf_context *context, const char *suffix);
  * Sends a request and stores the reply, without its newline, in `line`. Returns 0 on success,
  * -ETIMEDOUT, -ECONNREFUSED or -ENOENT if the helper is not running, or another -errno.
  */
-int helper_request(const struct ocf_context *context, const char *request, struct deadline deadline,
-                   char line[REQUEST_LINE_SIZE]);
+[[nodiscard]] int helper_request(const struct ocf_context *context, const char *request,
+                                 struct deadline deadline, char line[REQUEST_LINE_SIZE]);
 
 /*
  * Returns true if the helper replies promptly, which a healthy one does because its event loop
@@ -46,7 +46,8 @@ struct ocf_context helper_context(const char *agent, const char *instance, const
  * Reads the parameters that the agent has written. Returns 0 on success, -EINVAL for an invalid
  * value, or another -errno. A failure is logged.
  */
-int helper_params_read(const struct ocf_context *context, const struct param *table, void *params);
+[[nodiscard]] int helper_params_read(const struct ocf_context *context, const struct param *table,
+                                     void *params);
 /* Returns one parameter of such a file, or NULL if it is not set. The caller frees it. */
 char *helper_params_value(const char *path, const char *name);
 
@@ -67,7 +68,7 @@ void helper_launch(const struct ocf_context *context, const struct param *table,
  * Stops the helper, with SIGKILL if necessary. Returns 0 if it has exited or was not running, or
  * -errno. A failure is logged.
  */
-int helper_terminate(const struct ocf_context *context);
+[[nodiscard]] int helper_terminate(const struct ocf_context *context);
 
 /* The remaining functions are for the helper daemons themselves (helper_main.c). */
 
@@ -82,13 +83,13 @@ bool helper_init(int argc, char **argv, const char *agent, struct ocf_context *c
  * thread may be started before this call. Resources that `open` acquires are released only by the
  * exit of the process. Returns 0, or the -errno that `open` returned.
  */
-int helper_run(struct loop **loop, int (*open)(void *data), void *data);
+[[nodiscard]] int helper_run(struct loop **loop, int (*open)(void *data), void *data);
 
 /*
  * Opens the request socket of a helper that supports no request but `ping`. Returns 0 or -errno. A
  * failure is logged.
  */
-int helper_serve_pings(struct loop *loop, const struct ocf_context *context);
+[[nodiscard]] int helper_serve_pings(struct loop *loop, const struct ocf_context *context);
 
 /*
  * Connects to the attribute manager and logs every update. `description` names the attributes in

@@ -53,5 +53,5 @@ void lost_monitor_recover(const struct ocf_context *context)
         if (!is_settled(context, lines.item[i], deadline))
             strlist_add(&remaining, xstrdup(lines.item[i]));
     }
-    state_file_write_pairs(context->run_dir, MONITORS_FILE, &remaining);
+    (void)state_file_write_pairs(context->run_dir, MONITORS_FILE, &remaining);
 }

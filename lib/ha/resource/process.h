@@ -40,7 +40,7 @@ enum ocf_exit server_report_absence(const struct ocf_context *context, enum proc
                                     const struct proc_id *id, const char *label, const char *log);
 
 /* Records the process as this resource's server. Returns 0 or -errno. */
-int server_record(const struct ocf_context *context, const struct proc_id *id);
+[[nodiscard]] int server_record(const struct ocf_context *context, const struct proc_id *id);
 
 /*
  * Removes the record once no server is running. The record of a dying process is kept, because the
@@ -79,7 +79,7 @@ enum ocf_exit server_check_root_program(const char *path, const char *expected);
 enum ocf_exit server_check_user(const char *user);
 
 /* Works like access(2) on behalf of `user`. Returns 0, -EACCES or another -errno. */
-int server_user_access(const char *user, const char *path, int mode);
+[[nodiscard]] int server_user_access(const char *user, const char *path, int mode);
 
 /*
  * Returns the privileges of the server's user. Root assumes them to open any file that this user

@@ -24,6 +24,7 @@ char *risk_reason(const char *split_brain_setting, bool is_unfenced, bool requir
  * Queries Corosync and Pacemaker about the cluster and its Redis resource `resource`, which takes
  * about 20 ms. Returns 0 or -errno. The caller frees risk->reason.
  */
-int cluster_risk(const char *resource, struct deadline deadline, struct cluster_risk *risk);
+[[nodiscard]] int cluster_risk(const char *resource, struct deadline deadline,
+                               struct cluster_risk *risk);
 
 #endif

@@ -243,5 +243,5 @@ void attribute_publish_with(const struct ocf_context *context, const char *name,
         return;
     }
     strlist_assign(&written, steal_pointer(&pair));
-    state_file_write_pairs(context->run_dir, ATTRIBUTES_FILE, &written);
+    (void)state_file_write_pairs(context->run_dir, ATTRIBUTES_FILE, &written);
 }

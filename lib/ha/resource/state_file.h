@@ -19,7 +19,8 @@ char *state_file_read(const char *directory, const char *name);
  * accepts. Returns -EBADMSG if it is not, and another -errno if it cannot be read.
  */
 typedef bool state_file_validator(const char *text);
-int state_file_check(const char *directory, const char *name, state_file_validator *is_valid);
+[[nodiscard]] int state_file_check(const char *directory, const char *name,
+                                   state_file_validator *is_valid);
 
 /*
  * Returns what to say after the path of a file that has failed with -errno `error`, such as "is
@@ -31,7 +32,7 @@ char *state_file_problem(int error);
  * Replaces the file atomically, or removes it if `text` is NULL. A file that already has this text
  * is left untouched and keeps its modification time. Returns 0 or -errno. A failure is logged.
  */
-int state_file_write(const char *directory, const char *name, const char *text);
+[[nodiscard]] int state_file_write(const char *directory, const char *name, const char *text);
 
 /*
  * These read and write a file of KEY=VALUE lines. Parsing and reading add to *pairs.
@@ -39,14 +40,15 @@ int state_file_write(const char *directory, const char *name, const char *text);
  */
 void state_pairs_parse(const char *text, struct strlist *pairs);
 void state_file_read_pairs(const char *directory, const char *name, struct strlist *pairs);
-int state_file_write_pairs(const char *directory, const char *name, const struct strlist *pairs);
+[[nodiscard]] int state_file_write_pairs(const char *directory, const char *name,
+                                         const struct strlist *pairs);
 
 /* Parses a file into an initialized record. Returns false if it is missing or malformed. */
 bool state_record_read(const char *directory, const char *name, const struct field *table,
                        void *record);
 /* Works like state_file_write(), for a record that is always written as a whole. */
-int state_record_write(const char *directory, const char *name, const struct field *table,
-                       const void *record);
+[[nodiscard]] int state_record_write(const char *directory, const char *name,
+                                     const struct field *table, const void *record);
 
 /* A change to some fields of a record in the run directory. The members are private. */
 struct state_edit {
@@ -68,7 +70,7 @@ struct state_edit state_record_edit(const char *directory, const char *name,
  * that does not grow can be written to a full file system. Returns 0 or -errno. A failure is
  * logged.
  */
-int state_edit_commit(struct state_edit *edit);
+[[nodiscard]] int state_edit_commit(struct state_edit *edit);
 
 /*
  * This file in the run directory caches the values of attribute_publish() as NAME=VALUE lines. An

@@ -14,7 +14,7 @@
  * Adds what HAProxy loads for `-f path`: the file, or the directory's *.cfg files. Returns 0,
  * -EINVAL if there are none, or -errno.
  */
-int haproxy_expand_path(const char *path, struct strlist *files);
+[[nodiscard]] int haproxy_expand_path(const char *path, struct strlist *files);
 
 /* This is called for each line that has a token. Returning an allocated string ends the search. */
 typedef char *(*haproxy_line_fn)(const struct strlist *line, void *data);

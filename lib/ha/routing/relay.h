@@ -33,7 +33,7 @@ void relay_send(const void *bytes, size_t length);
  * These carry other messages of 1 to ROUTE_MESSAGE_MAX bytes in the same way. `pattern` is a
  * glob(3) pattern for the receivers' paths. Listening returns 0 or -errno, and logs nothing.
  */
-int relay_listen_at(struct loop *loop, const char *path, relay_fn fn, void *data);
+[[nodiscard]] int relay_listen_at(struct loop *loop, const char *path, relay_fn fn, void *data);
 void relay_send_to(const char *pattern, const void *bytes, size_t length);
 
 #endif

@@ -82,7 +82,7 @@ char *route_write(const struct route *route);
  * or -EBADMSG. On success all names are printable and free of spaces, and the epoch does not exceed
  * ROUTE_EPOCH_MAX.
  */
-int route_read(const void *bytes, size_t length, struct route *route);
+[[nodiscard]] int route_read(const void *bytes, size_t length, struct route *route);
 
 /* The current route of each Redis resource. Entries keep their position. All zero is empty. */
 struct route_table {

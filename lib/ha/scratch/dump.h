@@ -43,7 +43,7 @@ struct rdb_summary {
  * Reads the Redis configuration, using the parameters of the local redis-watch. Returns 0 or
  * -errno. `resource` must outlive `dump`.
  */
-int dump_open(struct dump *dump, const char *resource);
+[[nodiscard]] int dump_open(struct dump *dump, const char *resource);
 
 /* Returns the endpoint of a node's server. It points into both arguments. */
 struct redis_endpoint dump_endpoint(const struct dump *dump, const struct report_node *node);
@@ -52,10 +52,10 @@ struct redis_endpoint dump_endpoint(const struct dump *dump, const struct report
  * Runs one command on a new connection, with a timeout of a few seconds. `reply` may be NULL.
  * Returns 0 or -errno, and sets *problem, which need not be freed, on failure.
  */
-int dump_command(const struct redis_endpoint *endpoint, const char *const *command,
-                 struct strlist *reply, const char **problem);
+[[nodiscard]] int dump_command(const struct redis_endpoint *endpoint, const char *const *command,
+                               struct strlist *reply, const char **problem);
 /* Reads INFO in the same way. Returns 0 or -errno. */
-int dump_query_info(const struct redis_endpoint *endpoint, struct redis_info *info);
+[[nodiscard]] int dump_query_info(const struct redis_endpoint *endpoint, struct redis_info *info);
 
 /*
  * Downloads a node's dataset into the empty file `fd`, and syncs it. *write_failed is set if the

@@ -26,7 +26,7 @@ struct backup_dir {
 const char *backup_dir_open(struct backup_dir *dir, const char *path, const struct facts *facts);
 
 /* Gives the file its name, durably and with mode 0600. Returns 0 or -errno. */
-int backup_dir_publish(struct backup_dir *dir, const struct rdb_summary *summary);
+[[nodiscard]] int backup_dir_publish(struct backup_dir *dir, const struct rdb_summary *summary);
 
 struct retention {
     size_t deleted;

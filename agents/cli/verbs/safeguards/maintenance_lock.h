@@ -96,7 +96,7 @@ bool lock_stop_servers(struct maintenance_lock *lock, enum lock_scope scope, con
 bool lock_wait_replicating(struct maintenance_lock *lock, const char *name);
 
 /* Runs a Pacemaker tool, and discards its output. Returns its exit code, or -errno. */
-int run_pacemaker_tool(const char *const *argv);
+[[nodiscard]] int run_pacemaker_tool(const char *const *argv);
 /* Returns `conclusion`, or why the last of Pacemaker's tools has failed if it has. */
 const char *unless_tool_failed(const char *conclusion);
 

@@ -53,8 +53,8 @@ const char *site_set_parameter(const struct site *site, const char *name, const 
 const char *site_command(struct site *site, const char *const *command, const char **reply);
 
 /* Queries one of our servers, or `login.endpoint`. Returns 0 or a negative errno value. */
-int site_query_info(struct site *site, const struct redis_endpoint *server,
-                    struct redis_info *info);
+[[nodiscard]] int site_query_info(struct site *site, const struct redis_endpoint *server,
+                                  struct redis_info *info);
 
 /* Returns true if such a server has all of the stream that `source` describes. */
 bool site_has_stream(struct site *site, const struct redis_endpoint *server,

@@ -9,7 +9,7 @@
 #include "agents/redis/watch/core/watch.h"
 
 /* Starts listening. Returns 0 on success, or a negative errno. */
-int agent_socket_open(struct watch *watch, struct agent_socket **result);
+[[nodiscard]] int agent_socket_open(struct watch *watch, struct agent_socket **result);
 
 /* Applies PROTOCOL_EFFECT_REPLY: replies to a promote, demote or stop if the agent still waits. */
 void agent_socket_reply(struct agent_socket *agents, const struct protocol_effect *effect);

@@ -13,8 +13,8 @@
  * Returns 0 on success, or a negative errno. *result is set in both cases and must be passed to
  * address_monitor_close().
  */
-int address_monitor_open(struct watch *watch, loop_fn on_change, void *data,
-                         struct address_monitor **result);
+[[nodiscard]] int address_monitor_open(struct watch *watch, loop_fn on_change, void *data,
+                                       struct address_monitor **result);
 
 /*
  * Resets the connections that are still retained, and frees the monitor, which may be NULL. The

@@ -56,6 +56,7 @@ void endpoint_discovery_prepare(struct endpoint_discovery *discovery, const stru
  * Fills in `found`. If the CIB has changed, it also reads the cluster's settings. This blocks, so
  * it must run on a worker's thread. Returns 0 on success, or a negative errno from Pacemaker.
  */
-int endpoint_discovery_run(struct endpoint_discovery *discovery, const struct watch *watch);
+[[nodiscard]] int endpoint_discovery_run(struct endpoint_discovery *discovery,
+                                         const struct watch *watch);
 
 #endif

@@ -25,7 +25,8 @@ struct vip_list {
 };
 
 /* Reads the resource's addresses from the CIB. Returns 0 on success, or a negative errno. */
-int vip_list_query(struct vip_list *vips, const char *resource, struct deadline deadline);
+[[nodiscard]] int vip_list_query(struct vip_list *vips, const char *resource,
+                                 struct deadline deadline);
 
 /* Classifies the colocated addresses according to the current contents of redis.conf. */
 void vip_list_classify(struct vip_list *vips);

@@ -12,12 +12,12 @@
  * module is opened. Returns 0 on success, -ENOENT if the local node is not in the list, or a
  * negative errno from Corosync or Pacemaker.
  */
-int watch_config_load(struct watch *watch);
+[[nodiscard]] int watch_config_load(struct watch *watch);
 
 /*
  * Reads the reloadable parameters and the server's credentials again. Returns 0 on success, or a
  * negative errno if the parameters cannot be read.
  */
-int watch_config_reload(struct watch *watch);
+[[nodiscard]] int watch_config_reload(struct watch *watch);
 
 #endif

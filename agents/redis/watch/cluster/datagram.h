@@ -24,8 +24,9 @@ struct datagram {
 };
 
 /* Encodes and signs a heartbeat. Returns its length, -ENOSPC, or -EIO if libcrypto fails. */
-int datagram_write(const struct datagram *datagram, const struct redis_heartbeat_key *key,
-                   uint8_t bytes[DATAGRAM_LARGE_SIZE]);
+[[nodiscard]] int datagram_write(const struct datagram *datagram,
+                                 const struct redis_heartbeat_key *key,
+                                 uint8_t bytes[DATAGRAM_LARGE_SIZE]);
 
 /* Returns the node that untrusted bytes claim to be from, or 0 if they are too short. */
 uint32_t datagram_sender(const uint8_t *bytes, size_t length);
@@ -34,8 +35,8 @@ uint32_t datagram_sender(const uint8_t *bytes, size_t length);
  * Verifies untrusted bytes with the key of their sender, and decodes them. Returns 0 on success,
  * -EACCES if the code is wrong or the key is all zero, or an error of redis_heartbeat_decode().
  */
-int datagram_read(const uint8_t *bytes, size_t length, const struct redis_heartbeat_key *key,
-                  struct datagram *datagram);
+[[nodiscard]] int datagram_read(const uint8_t *bytes, size_t length,
+                                const struct redis_heartbeat_key *key, struct datagram *datagram);
 
 /* Derives a key for another purpose, which cannot sign heartbeats. A zero key gives none. */
 void datagram_derive_key(const struct redis_heartbeat_key *key, const char *purpose,

@@ -24,14 +24,15 @@ void membership_send_state(struct membership *membership);
  * Sends an operator's request to all watches. `kind` is REDIS_MESSAGE_GIVE_UP, _FORCE or _MOVE.
  * Returns 0 on success, or a negative errno if it was not sent.
  */
-int membership_send_request(struct membership *membership, enum redis_message_kind kind,
-                            uint32_t node);
+[[nodiscard]] int membership_send_request(struct membership *membership,
+                                          enum redis_message_kind kind, uint32_t node);
 
 /* Starts reading the state of the links. The result is delivered as PROTOCOL_EVENT_LINKS. */
 void membership_poll_links(struct membership *membership);
 
 /* Sends a message, followed by `display` unless that is NULL. Returns 0 or a negative errno. */
-int send_protocol_message(struct cpg_group *group, const struct redis_message *message,
-                          const struct display_record *display);
+[[nodiscard]] int send_protocol_message(struct cpg_group *group,
+                                        const struct redis_message *message,
+                                        const struct display_record *display);
 
 #endif

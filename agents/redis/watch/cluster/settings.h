@@ -22,8 +22,8 @@ struct cluster_settings {
  * Reads the settings. This must run on a worker's thread, because Corosync and Pacemaker may hang.
  * Returns 0 on success, or a negative errno if the check needs to be repeated.
  */
-int cluster_settings_read(struct cluster_settings *settings, const struct watch *watch,
-                          struct deadline deadline);
+[[nodiscard]] int cluster_settings_read(struct cluster_settings *settings,
+                                        const struct watch *watch, struct deadline deadline);
 
 /* Publishes the warning, and advertises a changed address. This must run on the event loop. */
 void cluster_settings_apply(const struct cluster_settings *settings, struct watch *watch);

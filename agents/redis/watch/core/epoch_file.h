@@ -21,9 +21,9 @@ char *epoch_file_write(const struct epoch_file *file);
  * Parses the text. Returns 0 on success, -EPROTONOSUPPORT for another version of the format, or
  * -EBADMSG if a line is malformed or the text is truncated. On failure, `*file` is empty.
  */
-int epoch_file_read(const char *text, struct epoch_file *file);
+[[nodiscard]] int epoch_file_read(const char *text, struct epoch_file *file);
 
 /* Reads and parses the file at `path`. Returns 0, one of those errors, or another -errno. */
-int epoch_file_load(const char *path, struct epoch_file *file);
+[[nodiscard]] int epoch_file_load(const char *path, struct epoch_file *file);
 
 #endif

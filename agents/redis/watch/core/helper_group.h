@@ -21,6 +21,6 @@ void helper_group_subscribe(struct helper_group *group, const char *prefix, help
 void helper_group_on_change(struct helper_group *group, loop_fn fn, void *data);
 
 /* Returns the same as cpg_group_send(). */
-int helper_group_send(struct helper_group *group, const char *text);
+[[nodiscard]] int helper_group_send(struct helper_group *group, const char *text);
 
 #endif

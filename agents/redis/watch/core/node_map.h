@@ -35,7 +35,8 @@ void node_map_set_address(struct node_map *map, uint32_t id, const struct redis_
  * Gets the address of a node's server. Until the node has advertised one, this is its Corosync
  * address with the local server's port. Returns 0, or -ENOENT if the node is not in the list.
  */
-int node_map_get_address(const struct node_map *map, uint32_t id, char host[HOST_SIZE], int *port);
+[[nodiscard]] int node_map_get_address(const struct node_map *map, uint32_t id,
+                                       char host[HOST_SIZE], int *port);
 
 /*
  * Returns the ID of the node whose server has this address, or NODE_ID_FOREIGN. The host may also

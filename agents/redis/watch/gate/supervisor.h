@@ -38,6 +38,6 @@ void gate_supervisor_open(struct gate_supervisor *supervisor, const struct ocf_c
 void gate_supervisor_check(struct gate_supervisor *supervisor, const struct gate_task *task);
 
 /* Stops the gate and frees its port. Returns 0 or -errno. */
-int gate_supervisor_stop(struct gate_supervisor *supervisor);
+[[nodiscard]] int gate_supervisor_stop(struct gate_supervisor *supervisor);
 
 #endif

@@ -15,6 +15,6 @@ struct disconnected_store *disconnected_store_open(struct watch *watch);
 void disconnected_store_update(struct disconnected_store *store);
 
 /* Reads the latest value of all nodes, which is zero if there is none. Returns 0 or -errno. */
-int disconnected_read(const char *resource, struct protocol_disconnected *latest);
+[[nodiscard]] int disconnected_read(const char *resource, struct protocol_disconnected *latest);
 
 #endif

@@ -16,7 +16,7 @@
  * Returns 0 on success, including when there is no file. Returns a negative errno, which has been
  * logged, if the file is unusable; the daemon must not run in that case.
  */
-int epoch_store_open(struct watch *watch, struct epoch_store **result);
+[[nodiscard]] int epoch_store_open(struct watch *watch, struct epoch_store **result);
 
 /*
  * Starts writing the protocol's record to the epoch file. The result is delivered as

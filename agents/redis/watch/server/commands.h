@@ -19,8 +19,8 @@ struct commands *commands_open(struct watch *watch);
  * Sends a command. `on_reply` may be NULL. Returns 0 on success, -ENOTCONN if the server is not
  * connected, or an error of redis_async_command().
  */
-int commands_send(struct commands *commands, redis_reply_fn on_reply, void *data,
-                  const char *const *argv);
+[[nodiscard]] int commands_send(struct commands *commands, redis_reply_fn on_reply, void *data,
+                                const char *const *argv);
 
 /* Sends CONFIG SET and ignores the reply. */
 void commands_config_set(struct commands *commands, const char *name, const char *value);

@@ -14,6 +14,6 @@ struct file_keeper *file_keeper_open(struct watch *watch);
 void file_keeper_set_aside(struct file_keeper *keeper, uint64_t epoch);
 
 /* Returns the -errno of a failure that keeps the server from replicating, or 0. */
-int file_keeper_error(const struct file_keeper *keeper);
+[[nodiscard]] int file_keeper_error(const struct file_keeper *keeper);
 
 #endif

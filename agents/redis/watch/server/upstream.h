@@ -20,6 +20,6 @@ bool upstream_is_source_of(const struct upstream *upstream, const struct redis_i
 void upstream_on_info(struct upstream *upstream, const struct redis_info *info);
 
 /* Sends the arguments of an UPSTREAM_REQUEST to all nodes. Returns 0 or -errno. */
-int upstream_send_request(struct upstream *upstream, const char *arguments);
+[[nodiscard]] int upstream_send_request(struct upstream *upstream, const char *arguments);
 
 #endif

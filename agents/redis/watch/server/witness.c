@@ -127,7 +127,7 @@ static void report_closed_if_managed(struct witness *witness, uint32_t node)
     witness->absent.id = node;
     snprintf(witness->absent.name, sizeof(witness->absent.name), "%s",
              node_map_name(witness->watch->node_map, node));
-    worker_start(witness->worker, query_managed, on_query_done);
+    (void)worker_start(witness->worker, query_managed, on_query_done);
 }
 
 static void on_ping_done(void *data, int rc, const char *error)

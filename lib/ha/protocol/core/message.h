@@ -238,13 +238,15 @@ struct redis_message {
 };
 
 /* Encodes a message. Returns the number of bytes written, or -ENOSPC if `size` is too small. */
-int redis_message_encode(const struct redis_message *message, uint8_t *bytes, size_t size);
+[[nodiscard]] int redis_message_encode(const struct redis_message *message, uint8_t *bytes,
+                                       size_t size);
 /*
  * Decodes the message at the start of `bytes`. Fields of a later release are skipped, and its new
  * enumeration values are read as 0. Returns the length of the message, -EPROTONOSUPPORT for an
  * unknown version or kind, which the caller should ignore, or -EBADMSG if it is malformed.
  */
-int redis_message_decode(const uint8_t *bytes, size_t length, struct redis_message *message);
+[[nodiscard]] int redis_message_decode(const uint8_t *bytes, size_t length,
+                                       struct redis_message *message);
 
 /* A datagram from one daemon to another. It may be lost, delayed, duplicated or overtaken. */
 struct redis_heartbeat {
@@ -269,8 +271,10 @@ struct redis_heartbeat {
 };
 
 /* These work like their counterparts for messages. Authentication is left to the caller. */
-int redis_heartbeat_encode(const struct redis_heartbeat *heartbeat, uint8_t *bytes, size_t size);
-int redis_heartbeat_decode(const uint8_t *bytes, size_t length, struct redis_heartbeat *heartbeat);
+[[nodiscard]] int redis_heartbeat_encode(const struct redis_heartbeat *heartbeat, uint8_t *bytes,
+                                         size_t size);
+[[nodiscard]] int redis_heartbeat_decode(const uint8_t *bytes, size_t length,
+                                         struct redis_heartbeat *heartbeat);
 
 /* Compares two replication IDs. This is inline because it is on the simulation's hot path. */
 static inline bool redis_replid_equal(const struct redis_replid *a, const struct redis_replid *b)
@@ -283,6 +287,6 @@ static inline bool redis_replid_equal(const struct redis_replid *a, const struct
 /* Writes a replication ID as Redis shows it, and returns `text`. */
 char *redis_replid_format(const struct redis_replid *replid, char text[REDIS_REPLID_DIGITS + 1]);
 /* Parses 40 lowercase hexadecimal digits. Returns 0 on success, or -EINVAL. */
-int redis_replid_parse(const char *text, struct redis_replid *replid);
+[[nodiscard]] int redis_replid_parse(const char *text, struct redis_replid *replid);
 
 #endif

@@ -49,8 +49,8 @@ struct aof_probe {
  * A failure means nothing if a rewrite has begun or ended since the reply. The files also seem too
  * short if the server has dropped a torn tail while loading, which INFO counts until a rewrite.
  */
-int aof_check_running(struct aof_probe *probe, const char *path, const struct redis_info *info,
-                      const struct watermark *mark);
+[[nodiscard]] int aof_check_running(struct aof_probe *probe, const char *path,
+                                    const struct redis_info *info, const struct watermark *mark);
 
 /* Reads all of the last file, and returns true if it has anything but commands. */
 bool aof_check_is_malformed(const struct redis_server *server, const struct strlist *settings);

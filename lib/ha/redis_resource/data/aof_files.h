@@ -29,7 +29,7 @@ struct aof_files {
  * Returns 0, -ENOENT if the manifest or any file is missing, or another -errno. The manifest is
  * kept even then, and the caller closes *files in any case.
  */
-int aof_files_open(const char *path, struct aof_files *files);
+[[nodiscard]] int aof_files_open(const char *path, struct aof_files *files);
 void aof_files_close(struct aof_files *files);
 #define cleanup_aof_files __attribute__((cleanup(aof_files_close)))
 

@@ -182,7 +182,7 @@ void redis_data_record(const struct redis_server *server, const struct redis_vie
         strlist_assign(&running, xstrdup("ended=no"));
     if (server->conf && redis_data_query(server, view, &running))
         record_files(server, view, &running);
-    state_file_write_pairs(server->context->state_dir, REDIS_DATA_FILE, &running);
+    (void)state_file_write_pairs(server->context->state_dir, REDIS_DATA_FILE, &running);
 }
 
 void redis_data_record_shutdown(const struct redis_server *server, const struct redis_view *view,
@@ -211,7 +211,7 @@ void redis_data_record_shutdown(const struct redis_server *server, const struct 
         set_newest(&recorded, false);
     }
     strlist_assign(&recorded, xstrdup("ended=saved"));
-    state_file_write_pairs(server->context->state_dir, REDIS_DATA_FILE, &recorded);
+    (void)state_file_write_pairs(server->context->state_dir, REDIS_DATA_FILE, &recorded);
 }
 
 char *redis_data_changes(const struct redis_server *server, const struct redis_view *view)
@@ -500,7 +500,7 @@ enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strli
     redis_stored_save(server, &stored);
     copy_pair(&recorded, "extent", &configured);
     copy_pair(&recorded, "ended", &configured);
-    state_file_write_pairs(server->context->state_dir, REDIS_DATA_FILE, &configured);
+    (void)state_file_write_pairs(server->context->state_dir, REDIS_DATA_FILE, &configured);
     return OCF_SUCCESS;
 }
 

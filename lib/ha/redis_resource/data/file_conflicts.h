@@ -27,6 +27,6 @@ char *redis_find_file_conflict(const struct redis_server *server, const struct s
  * of the state file. Returns a descriptor that the caller closes to release the lock, or -errno. If
  * the lock is not available within five seconds, the descriptor is returned without it.
  */
-int redis_lock_starts(const struct ocf_context *context);
+[[nodiscard]] int redis_lock_starts(const struct ocf_context *context);
 
 #endif

@@ -23,20 +23,21 @@
 #define SET_ASIDE_ATTRIBUTE "%s-set-aside"
 
 /* Creates a new directory in the data directory. Returns 0 or -errno. The caller frees *path. */
-int set_aside_make_directory(const struct redis_server *server, const char *name, char **path);
+[[nodiscard]] int set_aside_make_directory(const struct redis_server *server, const char *name,
+                                           char **path);
 
 /*
  * Moves the RDB file and the append-only files to `directory`, or back from there. Missing files
  * are skipped. Both return 0 or -errno.
  */
-int set_aside_files(const struct redis_server *server, const char *directory);
-int set_aside_undo(const struct redis_server *server, const char *directory);
+[[nodiscard]] int set_aside_files(const struct redis_server *server, const char *directory);
+[[nodiscard]] int set_aside_undo(const struct redis_server *server, const char *directory);
 
 /* Moves only the append-only files, to a new directory of that name. Returns 0 or -errno. */
-int set_aside_aof(const struct redis_server *server, const char *name);
+[[nodiscard]] int set_aside_aof(const struct redis_server *server, const char *name);
 
 /* Records that this node has carried out the request with that ID. Returns 0 or -errno. */
-int set_aside_mark_done(const struct redis_server *server, const char *request);
+[[nodiscard]] int set_aside_mark_done(const struct redis_server *server, const char *request);
 
 /*
  * Carries out a pending request before the server is started. Returns OCF_SUCCESS, or sets the exit
@@ -58,7 +59,7 @@ enum ocf_exit set_aside_if_requested(const struct redis_server *server);
  * stay in place. `settings` are the pairs of REDIS_DATA_FILE. Returns 0, -ENODATA if there are no
  * files, or another -errno. This may block for as long as it takes to copy them.
  */
-int set_aside_links(const struct privileges *user, const struct strlist *settings,
-                    const char *name);
+[[nodiscard]] int set_aside_links(const struct privileges *user, const struct strlist *settings,
+                                  const char *name);
 
 #endif

@@ -31,7 +31,7 @@ struct watermark {
  * Opens the file for writing. Returns a descriptor that the caller closes, -EBADMSG if the file has
  * been truncated, or another -errno.
  */
-int watermark_open(const char *state_dir, bool may_create);
+[[nodiscard]] int watermark_open(const char *state_dir, bool may_create);
 
 /* Renames an unreadable file, so that a gate can begin another. None may be running. */
 void watermark_keep_unreadable(const char *state_dir);
@@ -44,13 +44,13 @@ struct watermark watermark_load(const char *state_dir);
  * Writes and syncs a watermark, whose `sequence` must follow that of the last. Returns 0, -ESTALE
  * if the file has been deleted, or another -errno.
  */
-int watermark_write(int fd, const struct watermark *mark);
+[[nodiscard]] int watermark_write(int fd, const struct watermark *mark);
 
 /*
  * Tells a running gate to confirm nothing more in the epochs up to `ended`, and then reads *mark.
  * A later watermark of those epochs thus confirms nothing. Returns 0 or -errno.
  */
-int watermark_end_epochs(int fd, uint64_t ended, struct watermark *mark);
+[[nodiscard]] int watermark_end_epochs(int fd, uint64_t ended, struct watermark *mark);
 
 /*
  * Returns a pointer to the present value of `ended`, which can be read without waiting for the

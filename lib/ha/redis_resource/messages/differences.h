@@ -30,8 +30,8 @@ struct running_config {
  * the server refuses to show is marked as unknown. Returns 0, or -errno if the server cannot be
  * queried at the moment. The caller clears `config` in either case.
  */
-int running_config_read(const struct redis_endpoint *endpoint, struct deadline deadline,
-                        struct running_config *config);
+[[nodiscard]] int running_config_read(const struct redis_endpoint *endpoint,
+                                      struct deadline deadline, struct running_config *config);
 /* Reads the version and the modules from the reply to INFO, which is modified. */
 void running_config_parse_info(struct strlist *reply, struct running_config *config);
 /* Reads the users from the reply to ACL LIST. */

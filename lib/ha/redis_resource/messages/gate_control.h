@@ -37,14 +37,14 @@ enum ocf_exit gate_validate_layout(const struct redis_server *server);
 bool gate_find(const struct ocf_context *context, struct proc_id *process);
 
 /* Kills the gate if it is running, and removes its record. Returns 0 or -errno. */
-int gate_terminate(const struct ocf_context *context, struct deadline deadline);
+[[nodiscard]] int gate_terminate(const struct ocf_context *context, struct deadline deadline);
 
 /*
  * Sends the NAME=VALUE strings of `settings` to the gate, and reads its status. Returns 0,
  * -ETIMEDOUT, -EBADMSG, or another -errno. On failure *status is unchanged.
  */
-int gate_request(const struct ocf_context *context, const struct strlist *settings,
-                 struct deadline deadline, struct gate_status *status);
+[[nodiscard]] int gate_request(const struct ocf_context *context, const struct strlist *settings,
+                               struct deadline deadline, struct gate_status *status);
 
 /*
  * Returns the number of servers that the node list, clone-max and permanent location bans allow.

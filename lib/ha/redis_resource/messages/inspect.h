@@ -38,8 +38,8 @@ void inspect_request_upstream(const struct redis_endpoint *local,
 /*
  * Sets *status except for `address` and `test_id`. Returns 0, or an error of unprivileged_call().
  */
-int inspect_upstream(struct unprivileged *inspector, const struct strlist *request,
-                     struct upstream_status *status);
+[[nodiscard]] int inspect_upstream(struct unprivileged *inspector, const struct strlist *request,
+                                   struct upstream_status *status);
 
 /* ---- Sending a command to a server that is not ours ---- */
 
@@ -56,9 +56,9 @@ int inspect_upstream(struct unprivileged *inspector, const struct strlist *reque
  * unprivileged_call(). *text is the first string of the reply, or on failure the problem. It has
  * only printable characters and line ends, and the caller frees it.
  */
-int inspect_command(struct unprivileged *inspector, const struct redis_endpoint *server,
-                    const char *const *command, bool keeps_connection, int64_t timeout_ms,
-                    char **text);
+[[nodiscard]] int inspect_command(struct unprivileged *inspector,
+                                  const struct redis_endpoint *server, const char *const *command,
+                                  bool keeps_connection, int64_t timeout_ms, char **text);
 
 /* ---- Comparing a replica with the primary ---- */
 
@@ -78,8 +78,8 @@ struct inspect_comparison {
 void inspect_request_comparison(const struct redis_endpoint *replica, const char *primary_host,
                                 int primary_port, int64_t timeout_ms, struct strlist *request);
 /* Returns 0 if *result is set, or an error of unprivileged_call(), which says nothing of Redis. */
-int inspect_compare(struct unprivileged *inspector, const struct strlist *request,
-                    struct inspect_comparison *result);
+[[nodiscard]] int inspect_compare(struct unprivileged *inspector, const struct strlist *request,
+                                  struct inspect_comparison *result);
 
 /* These convert between a result and a reply. Reading returns false if the reply is malformed. */
 void inspect_write_comparison(const struct inspect_comparison *result, struct strlist *reply);
@@ -155,8 +155,10 @@ void inspect_request_files(const struct redis_endpoint *server, int64_t timeout_
  * Fills a zeroed result, which the caller releases with fields_free() in any case, and appends the
  * new history. Returns 0, the -errno of a failed query, or an error of unprivileged_call().
  */
-int inspect_compare_files(struct unprivileged *inspector, const struct strlist *request,
-                          struct inspect_files_result *result, struct strlist *history);
+[[nodiscard]] int inspect_compare_files(struct unprivileged *inspector,
+                                        const struct strlist *request,
+                                        struct inspect_files_result *result,
+                                        struct strlist *history);
 
 /* ---- Probing client endpoints ---- */
 
@@ -185,7 +187,7 @@ void inspect_request_probes(const struct inspect_target *targets, size_t count,
  * Connects to all targets at once, and stores a result of redis_client_open() for each. Returns 0,
  * or an error of unprivileged_call(), which says nothing about the targets.
  */
-int inspect_probe(struct unprivileged *inspector, const struct strlist *request, size_t count,
-                  int *results);
+[[nodiscard]] int inspect_probe(struct unprivileged *inspector, const struct strlist *request,
+                                size_t count, int *results);
 
 #endif

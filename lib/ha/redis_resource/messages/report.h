@@ -261,7 +261,7 @@ struct report {
 char *report_write(const struct report *report);
 
 /* Parses a report. Returns 0, -EPROTONOSUPPORT for another version of the format, or -EBADMSG. */
-int report_read(const char *text, struct report *report);
+[[nodiscard]] int report_read(const char *text, struct report *report);
 
 /*
  * These write the lines of one node's comparison, and parse one of them. Other lines are ignored.
@@ -280,12 +280,12 @@ void report_read_comparison(const char *line, struct report_comparison *result);
  * Sends one of these requests to the local redis-watch. Returns 0, an error of report_read(),
  * -ETIMEDOUT, or -ENOENT or -ECONNREFUSED if it is not running. On failure *report is unchanged.
  */
-int report_query(const char *resource, const char *request, struct deadline deadline,
-                 struct report *report);
+[[nodiscard]] int report_query(const char *resource, const char *request, struct deadline deadline,
+                               struct report *report);
 
 /* Does the same, but returns a reply of at most `limit` bytes as text, which the caller frees. */
-int report_request(const char *resource, const char *request, size_t limit,
-                   struct deadline deadline, char **reply);
+[[nodiscard]] int report_request(const char *resource, const char *request, size_t limit,
+                                 struct deadline deadline, char **reply);
 
 /* Returns the node with that name, or NULL if there is none. */
 const struct report_node *report_find(const struct report *report, const char *name);

@@ -32,6 +32,7 @@ bool redis_permission_is_known(const char *rules);
  * Returns 1 if the user `default` may read or change a setting, a user or the role, and 0 if not.
  * Returns a negative errno value if the server cannot say, like Redis 6.
  */
-int redis_default_user_is_admin(struct redis_client *client, struct deadline deadline);
+[[nodiscard]] int redis_default_user_is_admin(struct redis_client *client,
+                                              struct deadline deadline);
 
 #endif

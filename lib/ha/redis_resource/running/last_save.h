@@ -36,7 +36,7 @@ struct save_place {
  * Examines the data directory after a failed save. Returns 0 if nothing is wrong with it, -ENOSPC
  * if it is full, or another -errno if it is not writable. This blocks if a disk is stalled.
  */
-int last_save_check_directory(const struct ocf_context *context, const struct save_place *place,
-                              int64_t dataset_bytes);
+[[nodiscard]] int last_save_check_directory(const struct ocf_context *context,
+                                            const struct save_place *place, int64_t dataset_bytes);
 
 #endif

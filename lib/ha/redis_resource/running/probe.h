@@ -63,7 +63,7 @@ void redis_view_close(struct redis_view *view);
 void redis_probe_other_addresses(const struct redis_server *server, struct redis_view *view);
 
 /* Updates view->info over the existing connection. Returns 0 or -errno. */
-int redis_view_refresh(struct redis_view *view, struct deadline deadline);
+[[nodiscard]] int redis_view_refresh(struct redis_view *view, struct deadline deadline);
 
 /* Returns true if the server's process exists but did not respond before the deadline. */
 bool redis_view_has_timed_out(const struct redis_view *view);

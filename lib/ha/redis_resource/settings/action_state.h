@@ -67,8 +67,8 @@ void redis_flag_set(const struct redis_server *server, enum redis_flag flag, boo
  * first call returns 0, or -errno if the time cannot be saved. `subject` identifies what the
  * condition applies to, such as a run ID; a different subject restarts the timer.
  */
-int64_t condition_duration_ms(const struct ocf_context *context, enum redis_condition condition,
-                              const char *subject);
+[[nodiscard]] int64_t condition_duration_ms(const struct ocf_context *context,
+                                            enum redis_condition condition, const char *subject);
 void condition_end(const struct ocf_context *context, enum redis_condition condition);
 
 /*

@@ -65,7 +65,7 @@ enum aof_gap {
 enum aof_gap aof_gap_load(const struct redis_server *server);
 
 /* Records AOF_GAP_NONE or AOF_GAP_POSSIBLE. Returns 0 or -errno. */
-int aof_gap_save(const struct ocf_context *context, enum aof_gap gap);
+[[nodiscard]] int aof_gap_save(const struct ocf_context *context, enum aof_gap gap);
 
 /*
  * Returns true if the AOF that a start finds may have a gap below the node's watermark. The first

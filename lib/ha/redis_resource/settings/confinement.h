@@ -13,11 +13,11 @@
  * Fills a closed sandbox that lets the server write where redis.conf says. It stays closed, and
  * confines nothing, if the parameter is off. Returns 0 or a negative errno value.
  */
-int redis_sandbox_open(const struct redis_server *server, struct sandbox *sandbox);
+[[nodiscard]] int redis_sandbox_open(const struct redis_server *server, struct sandbox *sandbox);
 
 /* Works like redis_sandbox_open(), for a scratch server that writes only to `directory`. */
-int redis_sandbox_open_scratch(const struct redis_server *server, const char *directory,
-                               struct sandbox *sandbox);
+[[nodiscard]] int redis_sandbox_open_scratch(const struct redis_server *server,
+                                             const char *directory, struct sandbox *sandbox);
 
 /*
  * Returns the words that precede `cause`, with which a server has exited at startup, if the sandbox

@@ -34,7 +34,7 @@ bool redis_server_reload(struct redis_server *server);
  * Determines this node's address, which may involve waiting for the cluster. Returns 0, or -errno
  * with a message in *problem that the caller frees.
  */
-int redis_server_locate(struct redis_server *server, char **problem);
+[[nodiscard]] int redis_server_locate(struct redis_server *server, char **problem);
 
 /*
  * Searches for a server whose address or port was changed with CONFIG SET. Returns true if process

@@ -60,7 +60,7 @@ bool redis_read_endpoint(const char *run_dir, struct redis_saved_endpoint *saved
  * Saves the server's endpoint, the paths of its credentials and the user's replication settings for
  * other programs. Returns 0 or -errno. A failure is logged.
  */
-int redis_save_endpoint(const struct redis_server *server);
+[[nodiscard]] int redis_save_endpoint(const struct redis_server *server);
 
 /* Returns false if the server of a clone was adopted and its endpoint has yet to be saved. */
 bool redis_has_saved_endpoint(const struct redis_server *server);

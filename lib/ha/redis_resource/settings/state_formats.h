@@ -10,7 +10,7 @@
 #include "lib/ocf/ocf.h"
 
 /* Checks one file of the state directory. The result is that of state_file_check(). */
-int redis_state_check(const struct ocf_context *context, const char *name);
+[[nodiscard]] int redis_state_check(const struct ocf_context *context, const char *name);
 
 /* Checks all of them. Returns the exit reason for the first that fails, or NULL. Free it. */
 char *redis_state_find_problem(const struct ocf_context *context);

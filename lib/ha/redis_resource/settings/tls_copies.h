@@ -26,7 +26,8 @@ void redis_tls_copies_read(const struct ocf_context *context, const struct redis
                            struct redis_tls_copies *copies);
 
 /* Saves copies that the server is known to accept. Returns 0, -ENOKEY if empty, or -errno. */
-int redis_tls_copies_save(const struct ocf_context *context, const struct redis_tls_copies *copies);
+[[nodiscard]] int redis_tls_copies_save(const struct ocf_context *context,
+                                        const struct redis_tls_copies *copies);
 void redis_tls_copies_clear(struct redis_tls_copies *copies);
 
 /* Saves copies unless there are some. The server must have loaded the files that are on disk. */
