@@ -123,6 +123,6 @@ int dual_file_read(const char *path, char **text)
     offset = find_newest(copies, &sequence);
     if (!sequence)
         return -EBADMSG;
-    *text = strndup(copies + offset + HEADER_SIZE, COPY_SIZE - HEADER_SIZE);
-    return *text ? 0 : -ENOMEM;
+    *text = xstrndup(copies + offset + HEADER_SIZE, COPY_SIZE - HEADER_SIZE);
+    return 0;
 }

@@ -24,6 +24,24 @@ char *xstrdup(const char *text)
     return copy;
 }
 
+char *xstrndup(const char *text, size_t length)
+{
+    char *copy = strndup(text, length);
+
+    if (!copy)
+        abort();
+    return copy;
+}
+
+void *xreallocarray(void *array, size_t count, size_t size)
+{
+    void *resized = reallocarray(array, count, size);
+
+    if (!resized)
+        abort();
+    return resized;
+}
+
 char *xvasprintf(const char *format, va_list args)
 {
     char *text;

@@ -32,7 +32,9 @@ static inline void cleanup_freep(void *p)
  * bounded.
  */
 void *xcalloc(size_t count, size_t size);
-char *xstrdup(const char *text); /* Returns NULL if `text` is NULL. */
+char *xstrdup(const char *text);                             /* Returns NULL if `text` is NULL. */
+char *xstrndup(const char *text, size_t length);             /* Copies at most `length` bytes. */
+void *xreallocarray(void *array, size_t count, size_t size); /* Neither factor may be 0. */
 char *xasprintf(const char *format, ...) PRINTF(1, 2);
 char *xvasprintf(const char *format, va_list args) PRINTF(1, 0);
 /* The text belongs to the caller, and is complete once the stream is closed. */

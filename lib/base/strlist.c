@@ -11,9 +11,7 @@
 
 void strlist_add(struct strlist *list, char *string)
 {
-    list->item = reallocarray(list->item, list->count + 2, sizeof(*list->item));
-    if (!list->item)
-        abort();
+    list->item = xreallocarray(list->item, list->count + 2, sizeof(*list->item));
     list->item[list->count++] = string;
     list->item[list->count] = nullptr;
 }

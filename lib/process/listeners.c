@@ -79,9 +79,7 @@ static int read_table(const char *path, line_parser *parse, struct listeners *li
         if (kind != LINE_LISTENER)
             continue;
         listeners->listener =
-            reallocarray(listeners->listener, listeners->count + 1, sizeof(found));
-        if (!listeners->listener)
-            abort();
+            xreallocarray(listeners->listener, listeners->count + 1, sizeof(found));
         listeners->listener[listeners->count++] = found;
     }
     return ferror(file) ? -EIO : 0;

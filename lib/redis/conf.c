@@ -397,9 +397,7 @@ static uint64_t hash_arguments(uint64_t hash, const sds *tokens, int count)
 
 static void add_user(struct redis_conf *conf, const sds *tokens, int count)
 {
-    conf->users = reallocarray(conf->users, conf->user_count + 1, sizeof(*conf->users));
-    if (!conf->users)
-        abort();
+    conf->users = xreallocarray(conf->users, conf->user_count + 1, sizeof(*conf->users));
     conf->users[conf->user_count++] =
         (struct user){.id = redis_conf_user_id(tokens[1]),
                       .checksum = hash_arguments(STR_HASH_START, tokens, count)};
@@ -803,9 +801,12 @@ char *redis_conf_bind_text(const struct redis_conf *conf)
 
 char *redis_conf_quote(const char *token)
 {
-    sds quoted = sdscatrepr(sdsempty(), token, strlen(token));
+    sds empty = sdsempty();
+    sds quoted = empty ? sdscatrepr(empty, token, strlen(token)) : nullptr;
     char *copy = xstrdup(quoted);
 
+    if (!copy)
+        abort();
     sdsfree(quoted);
     return copy;
 }

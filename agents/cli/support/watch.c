@@ -64,7 +64,7 @@ struct strlist cli_local_resources(void)
     (void)glob(REPORT_SOCKET_DIRECTORY "*.sock", 0, nullptr, &sockets);
     for (size_t i = 0; i < sockets.gl_pathc; i++) {
         const char *name = sockets.gl_pathv[i] + strlen(REPORT_SOCKET_DIRECTORY);
-        cleanup_free char *resource = strndup(name, strlen(name) - strlen(".sock"));
+        cleanup_free char *resource = xstrndup(name, strlen(name) - strlen(".sock"));
 
         if (!is_socket_of_deleted_resource(sockets.gl_pathv[i], resource))
             strlist_add(&names, steal_pointer(&resource));

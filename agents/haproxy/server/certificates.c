@@ -57,7 +57,7 @@ static void list_files(const struct inspection *inspection, const char *command,
         const char *end = strstr(line, " - ");
 
         if (*line == '/')
-            strlist_add(files, end ? strndup(line, (size_t)(end - line)) : xstrdup(line));
+            strlist_add(files, end ? xstrndup(line, (size_t)(end - line)) : xstrdup(line));
     }
 }
 
@@ -70,7 +70,7 @@ static char *loaded_field(const struct inspection *inspection, const char *file,
 
     for (const char *at = reply; at && (at = strstr(at, field)); at++)
         value = at + strlen(field);
-    return value ? strndup(value, strcspn(value, "\n")) : nullptr;
+    return value ? xstrndup(value, strcspn(value, "\n")) : nullptr;
 }
 
 /* ---- the files on disk ---- */
@@ -209,7 +209,7 @@ static char *test_listener_certificate(const struct inspection *inspection, char
 static bool bind_line_loads(const struct inspection *inspection, const struct strlist *line,
                             const char *certificate)
 {
-    cleanup_free char *directory = strndup(certificate, strrchr(certificate, '/') - certificate);
+    cleanup_free char *directory = xstrndup(certificate, strrchr(certificate, '/') - certificate);
 
     for (size_t i = 1; i + 1 < line->count; i++) {
         if (str_eq(line->item[i], "crt-list"))

@@ -151,7 +151,7 @@ static char *make_directory(const struct strlist *line, void *data)
         end = path + strlen(path);
     if (str_starts(path, "unix@"))
         path += strlen("unix@");
-    directory = strndup(path, (size_t)(end - path));
+    directory = xstrndup(path, (size_t)(end - path));
     server_make_run_dir(directory, nullptr);
     return nullptr;
 }
@@ -182,7 +182,7 @@ static char *find_unset_variable(const struct strlist *line, void *data)
         at += at[1] == '{' ? 2 : 1;
         while (isalnum((unsigned char)at[length]) || at[length] == '_')
             length++;
-        cleanup_free char *name = strndup(at, length);
+        cleanup_free char *name = xstrndup(at, length);
         bool has_default = at[length] == '-';
 
         if (!*name || has_default || str_starts(name, "HAPROXY_"))

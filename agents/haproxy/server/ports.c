@@ -45,9 +45,7 @@ static struct haproxy_processes find_processes(const struct haproxy_server *serv
 
         if (!pid || !matches(server, pid) || proc_identify(pid, &id))
             continue;
-        found.id = reallocarray(found.id, found.count + 1, sizeof(*found.id));
-        if (!found.id)
-            abort();
+        found.id = xreallocarray(found.id, found.count + 1, sizeof(*found.id));
         found.id[found.count++] = id;
     }
     return found;

@@ -39,9 +39,7 @@ static void services_clear(struct services *services)
 
 static void add(struct services *services, struct service service)
 {
-    services->service = reallocarray(services->service, services->count + 1, sizeof(service));
-    if (!services->service)
-        abort();
+    services->service = xreallocarray(services->service, services->count + 1, sizeof(service));
     services->service[services->count++] = service;
 }
 

@@ -205,8 +205,8 @@ char *haproxy_split_address(const char *address, int *port)
         return nullptr;
     *port = (int)strtol(colon + 1, nullptr, 10);
     if (*address == '[')
-        return strndup(address + 1, strcspn(address + 1, "]"));
-    return strndup(address, (size_t)(colon - address));
+        return xstrndup(address + 1, strcspn(address + 1, "]"));
+    return xstrndup(address, (size_t)(colon - address));
 }
 
 bool haproxy_row_has_address(const struct haproxy_row *row, const char *host, int port)

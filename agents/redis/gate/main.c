@@ -103,7 +103,7 @@ static bool follow_server_port(struct gate *gate)
 static char *complete_request(struct evbuffer *input)
 {
     size_t received = evbuffer_get_length(input), length;
-    cleanup_secret char *text = strndup((const char *)evbuffer_pullup(input, -1), received);
+    cleanup_secret char *text = xstrndup((const char *)evbuffer_pullup(input, -1), received);
     const char *body = strchr(text, '\n');
 
     if (!body || sscanf(text, "%zu", &length) != 1 || strlen(body + 1) != length)

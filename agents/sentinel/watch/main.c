@@ -369,7 +369,7 @@ static bool is_hex(const char *text)
 /* Parses untrusted input. Returns true if it introduces another Sentinel of this resource. */
 static bool read_peer(const struct feed *feed, const void *bytes, size_t length, struct peer *peer)
 {
-    cleanup_free char *text = strndup(bytes, length);
+    cleanup_free char *text = xstrndup(bytes, length);
     char resource[256], port[8];
     int64_t number;
 

@@ -152,7 +152,7 @@ static const char *param_from_lines(const char *name, void *data)
     for (const char *line = text; line; line = strchr(line, '\n')) {
         line += *line == '\n';
         if (strncmp(line, name, length) == 0 && line[length] == ' ')
-            return strndup(line + length + 1, strcspn(line + length + 1, "\n"));
+            return xstrndup(line + length + 1, strcspn(line + length + 1, "\n"));
     }
     return nullptr;
 }

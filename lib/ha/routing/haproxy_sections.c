@@ -62,9 +62,7 @@ static void add_line(struct haproxy_sections *sections, const struct strlist *li
     }
     if (!section)
         return;
-    section->line = reallocarray(section->line, section->count + 1, sizeof(*section->line));
-    if (!section->line)
-        abort();
+    section->line = xreallocarray(section->line, section->count + 1, sizeof(*section->line));
     section->line[section->count] = (struct strlist){};
     for (size_t i = 0; i < line->count; i++)
         strlist_add(&section->line[section->count], xstrdup(line->item[i]));

@@ -24,7 +24,7 @@ static void on_message(void *data, struct cpg_group_member from, const void *byt
 {
     const struct helper_group *group = data;
     const struct subscription *each;
-    cleanup_free char *text = strndup(bytes, length);
+    cleanup_free char *text = xstrndup(bytes, length);
 
     STAILQ_FOREACH (each, &group->subscriptions, next)
         if (each->on_message && str_starts(text, each->prefix))

@@ -166,7 +166,7 @@ size_t display_write(const struct display_record *record, void *bytes, size_t si
 
 bool display_read(const void *bytes, size_t length, struct display_record *record)
 {
-    cleanup_free char *text = strndup(bytes, length);
+    cleanup_free char *text = xstrndup(bytes, length);
     char *rest = text, *line;
     bool has_server = false;
 

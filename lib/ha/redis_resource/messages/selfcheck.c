@@ -166,7 +166,7 @@ char *selfcheck_run(const char *resource, const char *node, bool is_background)
 bool selfcheck_read(const void *bytes, size_t length, const char *resource,
                     char node[NODE_NAME_SIZE], struct strlist *facts)
 {
-    cleanup_free char *text = strndup(bytes, length);
+    cleanup_free char *text = xstrndup(bytes, length);
     cleanup_free char *header = xasprintf(REPLY_HEADER "%s ", resource);
     char *rest = text, *line = strsep(&rest, "\n");
 

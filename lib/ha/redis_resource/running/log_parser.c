@@ -225,7 +225,7 @@ char *redis_log_aborted_sync(const char *log, time_t now, int64_t memory)
     cleanup_free char *limit = nullptr;
 
     for (const char *line = log, *end; (end = strchr(line, '\n')); line = end + 1) {
-        cleanup_free char *text = strndup(line, (size_t)(end - line));
+        cleanup_free char *text = xstrndup(line, (size_t)(end - line));
         const char *omem = strstr(text, " omem=");
 
         if (!omem || !is_replica_buffer_overflow(text))
