@@ -6,6 +6,7 @@
  */
 #include "lib/ha/protocol/core/core.h"
 
+#include <stdlib.h>
 #include <sys/param.h>
 
 static bool needs_proof(const struct protocol *p)
@@ -552,7 +553,12 @@ void protocol_configure_epoch(const struct protocol *p, struct redis_timeline *t
         return;
     timeline->parent = p->own.epoch;
     if (timeline->proof == REDIS_PROOF_GIVEN) {
-        timeline->servers = synchronous_since(p, timeline->parent)->servers;
+        const struct redis_timeline *parent = synchronous_since(p, timeline->parent);
+
+        /* is_proven() has found it. Any other set of servers could lose acknowledged writes. */
+        if (!parent)
+            abort();
+        timeline->servers = parent->servers;
         if (p->claim.change && protocol_is_primary(p) && timeline->parent == p->claim.change_after)
             quorum_toggle(&timeline->servers, p->claim.change);
     } else {
