@@ -118,6 +118,17 @@ int parse_int64(const char *text, int64_t min, int64_t max, int64_t *value)
     return 0;
 }
 
+int64_t parse_leading(const char *text, int64_t max)
+{
+    long long number;
+
+    if (!text || !isdigit((unsigned char)*text))
+        return -1;
+    errno = 0;
+    number = strtoll(text, nullptr, 10);
+    return errno == ERANGE || number > max ? -1 : number;
+}
+
 #define HOST_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
 
 bool parse_host_port(const char *address, char host[HOST_PORT_SIZE], int *port)

@@ -46,6 +46,12 @@ char *str_paragraph(const char **text);
  */
 [[nodiscard]] int parse_int64(const char *text, int64_t min, int64_t max, int64_t *value);
 
+/*
+ * Returns the decimal number with which `text` begins, whatever follows it, such as a unit or a
+ * newline. Returns -1 if `text` is NULL, does not begin with a digit, or the number exceeds `max`.
+ */
+int64_t parse_leading(const char *text, int64_t max);
+
 /* Splits HOST:PORT or [IPV6]:PORT. Returns false if `address` is NULL or malformed. */
 bool parse_host_port(const char *address, char host[HOST_PORT_SIZE], int *port);
 

@@ -68,7 +68,8 @@ int connections_reset(pid_t pid, const char *peer)
     if (!dir)
         return errno == ENOENT ? 0 : -errno;
     while ((entry = readdir(dir))) {
-        int rc = connection_reset(pid, (int)strtol(entry->d_name, nullptr, 10), peer);
+        int fd = (int)parse_leading(entry->d_name, INT32_MAX);
+        int rc = fd < 0 ? 0 : connection_reset(pid, fd, peer);
         bool is_gone = rc == -ESRCH || rc == -EBADF;
 
         if (rc && rc != -ESTALE && !is_gone)
@@ -117,8 +118,8 @@ void connections_visit(pid_t pid, tcp_connection_fn *visit, void *data)
     const struct dirent *entry;
 
     while (dir && (entry = readdir(dir))) {
-        struct tcp_connection connection = {
-            .fd = pidfd_copy_fd(process, (int)strtol(entry->d_name, nullptr, 10))};
+        int fd = (int)parse_leading(entry->d_name, INT32_MAX);
+        struct tcp_connection connection = {.fd = fd < 0 ? -1 : pidfd_copy_fd(process, fd)};
 
         if (connection.fd >= 0 && describe_connection(&connection))
             visit(data, &connection);

@@ -8,7 +8,6 @@
 #include "lib/base/str.h"
 #include "lib/base/strlist.h"
 #include "lib/process/proc.h"
-#include <ctype.h>
 #include <dirent.h>
 #include <string.h>
 #include <sys/param.h>
@@ -41,7 +40,7 @@ static int64_t read_number(const char *directory, const char *file, const char *
             continue;
         line += strlen(key);
         line += strspn(line, " ");
-        return isdigit((unsigned char)*line) ? strtoll(line, nullptr, 10) : -1;
+        return parse_leading(line, INT64_MAX);
     }
     return -1;
 }

@@ -87,14 +87,17 @@ int64_t listen_overflows(void)
     cleanup_free char *text = nullptr;
     int rc = file_read("/proc/net/netstat", NETSTAT_MAX, &text);
     char *values = text, *names = strsep(&values, "\n");
+    int64_t count = -1;
 
     while (names && values) {
         const char *name = strsep(&names, " "), *value = strsep(&values, " ");
 
         if (str_eq(name, "ListenOverflows"))
-            return strtoll(value, nullptr, 10);
+            count = parse_leading(value, INT64_MAX);
     }
-    return rc ? rc : -ENOENT;
+    if (rc)
+        return rc;
+    return count < 0 ? -ENOENT : count;
 }
 
 int port_probe_start(const char *address, int port)

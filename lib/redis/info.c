@@ -178,7 +178,7 @@ static bool parse_field(struct redis_info *info, const char *key, char *value)
     if (is_numbered(key, "slave"))
         return add_replica(info, value);
     if (is_numbered(key, "db"))
-        return add_keys(info, atoi(key + strlen("db")), value);
+        return add_keys(info, (int)parse_leading(key + strlen("db"), INT32_MAX), value);
     for (size_t i = 0; i < ARRAY_SIZE(info_fields); i++)
         if (str_eq(key, info_fields[i].name))
             return set_field(&info_fields[i], info, value);

@@ -28,6 +28,7 @@ CALLS = (
     ("starting programs", r"\b(v?fork|exec[lv]p?e?|execvpe|fexecve|clone3?|posix_spawnp?)\s*\(", ("lib/process",)),
     ("reading the environment", r"\b(secure_)?getenv\s*\(", ("lib/ocf", "lib/base/log")),
     ("a shell", r"\b(system|popen|wordexp)\s*\(", ()),
+    ("a conversion that turns garbage into 0", r"\bato(i|ll?|f)\s*\(", ()),
 )
 
 

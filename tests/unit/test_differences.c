@@ -90,6 +90,9 @@ static void settings_are_harmful_if_the_replica_offers_less(void **state)
     } cases[] = {
         {"maxmemory=5", "maxmemory=9", "maxmemory is 5 instead of 9", ""},
         {"maxmemory=5", "maxmemory=0", "maxmemory is 5 instead of 0", ""},
+        {"maxmemory-clients=5%", "maxmemory-clients=9%", "maxmemory-clients is 5% instead of 9%",
+         ""},
+        {"maxclients=many", "maxclients=9", "maxclients has a different value", ""},
         {"databases=4", "databases=16", "databases is 4 instead of 16", ""},
         {"appendonly=no", "appendonly=yes", "appendonly is no instead of yes", ""},
         {"maxmemory=5 maxmemory-policy=allkeys-lru", "maxmemory-policy=noeviction",

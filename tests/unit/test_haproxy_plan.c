@@ -51,6 +51,11 @@ static void a_promotion_disables_the_previous_primary_first(void **state)
     assert_false(lacks_server);
 }
 
+static void an_unknown_number_of_sessions_is_not_taken_for_none(void **state)
+{
+    check(HEAD N2("UP", "4") N1("MAINT", "?") IDLE_N3, "disconnect b/n1;");
+}
+
 static void a_failed_check_of_the_primary_is_not_overruled(void **state)
 {
     check(HEAD N2("DOWN", "4") IDLE_N1 IDLE_N3, "");
@@ -175,6 +180,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(a_promotion_disables_the_previous_primary_first, setup),
+        cmocka_unit_test_setup(an_unknown_number_of_sessions_is_not_taken_for_none, setup),
         cmocka_unit_test_setup(a_failed_check_of_the_primary_is_not_overruled, setup),
         cmocka_unit_test_setup(a_standby_has_no_weights_and_no_checks_until_it_takes_over, setup),
         cmocka_unit_test_setup(other_backends_are_not_changed, setup),

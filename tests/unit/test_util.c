@@ -42,6 +42,23 @@ static void int64_checks_its_range(void **state)
     assert_int_equal(parse_int64("65535", 1, 65535, &value), 0);
 }
 
+static void a_leading_number_may_be_followed_by_anything(void **state)
+{
+    assert_int_equal(parse_leading("0", 0), 0);
+    assert_int_equal(parse_leading("42\n", 42), 42);
+    assert_int_equal(parse_leading("10000ms", INT32_MAX), 10000);
+    assert_true(parse_leading("9223372036854775807]", INT64_MAX) == INT64_MAX);
+}
+
+static void a_missing_leading_number_is_unknown(void **state)
+{
+    static const char *const bad[] = {nullptr, "", "\n", "x1", " 1", "+1", "-5", "65536"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
+        assert_true(parse_leading(bad[i], UINT16_MAX) == -1);
+    assert_true(parse_leading("9223372036854775808", INT64_MAX) == -1);
+}
+
 static void strings_may_be_null(void **state)
 {
     assert_true(str_eq(nullptr, nullptr));
@@ -227,6 +244,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(int64_accepts_only_integers),
         cmocka_unit_test(int64_checks_its_range),
+        cmocka_unit_test(a_leading_number_may_be_followed_by_anything),
+        cmocka_unit_test(a_missing_leading_number_is_unknown),
         cmocka_unit_test(strings_may_be_null),
         cmocka_unit_test(steal_pointer_clears_the_source),
         cmocka_unit_test_setup(read_returns_the_whole_file, scratch_empty),

@@ -19,7 +19,7 @@ int64_t pacemaker_stop_timeout_ms(const struct cluster_status *cluster, const ch
         xpath_text(cluster, STOP_ACTION "/@timeout-ms[not(. > " STOP_ACTION "/@timeout-ms)]",
                    resource, resource);
 
-    return timeout ? strtoll(timeout, nullptr, 10) : -1;
+    return parse_leading(timeout, INT64_MAX);
 }
 
 /* ---- The fence race of two nodes ---- */
@@ -60,19 +60,19 @@ static int64_t longest_device_delay_s(const struct cluster_status *cluster, cons
     int64_t longest_ms = 0;
 
     for (size_t i = 0; i < values.count; i++)
-        longest_ms = MAX(longest_ms, strtoll(values.item[i], nullptr, 10));
+        longest_ms = MAX(longest_ms, parse_leading(values.item[i], INT64_MAX));
     return howmany(longest_ms, 1000);
 }
 
 struct fence_race pacemaker_fence_race(const struct cluster_status *cluster, const char *resource)
 {
-    const char *delay = xpath_text(cluster, FENCING_DELAY);
+    int64_t delay_ms = parse_leading(xpath_text(cluster, FENCING_DELAY), INT64_MAX);
 
     return (struct fence_race){
         .has_priority = has_priority(cluster, resource),
         .rival = find_rival(cluster, resource),
-        .has_delay = delay != nullptr,
-        .delay_s = delay ? strtoll(delay, nullptr, 10) / 1000 : 0,
+        .has_delay = delay_ms >= 0,
+        .delay_s = delay_ms >= 0 ? delay_ms / 1000 : 0,
         /* pcmk_delay_max includes pcmk_delay_base. The agent's own delay comes on top. */
         .device_delay_s =
             longest_device_delay_s(cluster, "@name='pcmk_delay_max' or @name='pcmk_delay_base'") +

@@ -36,7 +36,7 @@ static void parse_operation_key(const char *text, struct failed_action *failure)
 {
     char *key = xstrdup(text);
 
-    failure->interval_ms = atoi(split_last_part(key));
+    failure->interval_ms = (int)parse_leading(split_last_part(key), INT32_MAX);
     failure->action = split_last_part(key);
     if (str_eq(failure->action, "to") || str_eq(failure->action, "from")) {
         const char *direction = failure->action;
@@ -67,8 +67,9 @@ struct failed_actions failed_actions_read(const struct cluster_status *cluster)
         parse_operation_key(failure_attribute(cluster, i, "op_key"), failure);
         failure->node = failure_attribute(cluster, i, "node");
         failure->reason = failure_attribute(cluster, i, "exitreason");
-        failure->call = atoi(failure_attribute(cluster, i, "call"));
-        failure->exit_code = atoi(failure_attribute(cluster, i, "exitcode"));
+        failure->call = (int)parse_leading(failure_attribute(cluster, i, "call"), INT32_MAX);
+        failure->exit_code =
+            (int)parse_leading(failure_attribute(cluster, i, "exitcode"), INT32_MAX);
     }
     return actions;
 }
@@ -116,7 +117,7 @@ static time_t result_time(const struct cluster_status *cluster, const char *oper
 }
 
 /*
- * Returns the interval of a monitor whose current result is degraded, or 0 if there is none. The
+ * Returns the interval of a monitor whose current result is degraded, or -1 if there is none. The
  * history also keeps degraded results that are over, because the same monitor has succeeded since
  * or because the role has changed.
  */
@@ -130,12 +131,12 @@ static int degraded_interval_ms(const struct cluster_status *cluster, const char
     const char *succeeded;
 
     if (!interval)
-        return 0;
+        return -1;
     succeeded =
         text_format(HISTORY "[@interval='%s'][@rc='0' or @rc='8']", node, resource, interval);
     if (result_time(cluster, degraded) < result_time(cluster, succeeded))
-        return 0;
-    return atoi(interval);
+        return -1;
+    return (int)parse_leading(interval, INT32_MAX); /* It ends in "ms". */
 }
 
 static bool succeeded_later(const struct cluster_status *cluster,

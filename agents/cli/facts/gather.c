@@ -197,7 +197,7 @@ static bool is_corosync_running(void)
 
     if (rc < 0)
         return rc == -EACCES;
-    pid = (pid_t)atoi(text);
+    pid = (pid_t)parse_leading(text, INT32_MAX);
     if (pid <= 0)
         return false;
     return kill(pid, 0) == 0 || errno == EPERM;

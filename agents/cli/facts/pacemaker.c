@@ -65,8 +65,9 @@ static int64_t clone_max(const struct cluster_status *cluster, const char *clone
 {
     const char *value = xpath_text(
         cluster, CONFIGURATION "//clone[@id='%s']/meta[@name='clone-max']/@number", clone);
+    int64_t max;
 
-    return value ? strtoll(value, nullptr, 10) : NODES_MAX;
+    return parse_int64(value, INT64_MIN, INT64_MAX, &max) == 0 ? max : NODES_MAX;
 }
 
 bool pacemaker_is_active_on(const struct cluster_status *cluster, const char *id, const char *node)
@@ -739,9 +740,11 @@ static void read_last_backup(const struct cluster_status *cluster, struct facts 
 {
     cleanup_strlist struct strlist times = cluster_status_all(
         cluster, CONFIGURATION "/nodes/node/permanent[@name='%s-backup']/@value", facts->resource);
+    int64_t time_s;
 
     for (size_t i = 0; i < times.count; i++)
-        facts->backup_s = MAX(facts->backup_s, strtoull(times.item[i], nullptr, 10));
+        if (parse_int64(times.item[i], 0, INT64_MAX, &time_s) == 0)
+            facts->backup_s = MAX(facts->backup_s, (uint64_t)time_s);
 }
 
 void pacemaker_add_facts(const struct cluster_status *cluster, struct facts *facts)

@@ -71,7 +71,7 @@ void fencing_read_devices(const struct cluster_status *cluster, struct facts *fa
 struct failed_action {
     const char *resource; /* Without the number of a clone instance. */
     const char *action, *node, *reason;
-    int interval_ms, call, exit_code;
+    int interval_ms, call, exit_code; /* Each is -1 if it is unknown. */
 };
 
 struct failed_actions {

@@ -246,13 +246,14 @@ static double differences(const struct facts *facts, const struct facts_node *no
 static double memory_usage(const struct facts *facts, const struct facts_node *node)
 {
     const struct info_values *info = &node->redis.info;
-    double limit = strtod(info->maxmemory, nullptr);
+    int64_t limit = parse_leading(info->maxmemory, INT64_MAX);
+    int64_t used = parse_leading(info->used_memory, INT64_MAX);
 
     if (limit > 0 && str_starts(info->maxmemory_policy, "allkeys-"))
         return NAN;
     if (limit <= 0)
-        limit = (double)facts_dataset_capacity(node);
-    return *info->used_memory && limit > 0 ? strtod(info->used_memory, nullptr) / limit : NAN;
+        limit = facts_dataset_capacity(node);
+    return used >= 0 && limit > 0 ? (double)used / (double)limit : NAN;
 }
 
 /* ---- One sample per node and program ---- */

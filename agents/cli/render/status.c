@@ -300,17 +300,17 @@ static const char *describe_profile(const struct facts *facts)
 static const char *describe_cluster(const struct facts *facts, const struct facts_node *primary)
 {
     const char *version = facts_server_version(&primary->redis);
-    const char *used = primary->redis.info.used_memory;
+    int64_t used = parse_leading(primary->redis.info.used_memory, INT64_MAX);
     const char *text =
         *facts->cluster_name ? text_format("Cluster %s", facts->cluster_name) : "Unnamed cluster";
 
     if (facts->watch != FACTS_RESPONDED || facts->pacemaker != FACTS_RESPONDED)
         return text_format("%s.", text);
     text = text_format("%s, profile %s", text, describe_profile(facts));
-    if (!version || !*used)
+    if (!version || used < 0)
         return text_format("%s.", text);
     return text_format("%s: %s with %s in %s.", text, version, format_keys(primary->redis.keys),
-                       format_bytes(strtoll(used, nullptr, 10)));
+                       format_bytes(used));
 }
 
 static void add_healthy_summary(const struct facts *facts, struct strlist *lines)

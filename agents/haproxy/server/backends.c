@@ -134,9 +134,10 @@ static void add_ports(const struct haproxy_section *section, const char *resourc
 
         while ((address = strsep(&rest, ","))) {
             const char *colon = strrchr(address, ':');
-            cleanup_free char *pair = xasprintf("%d=%s", colon ? atoi(colon + 1) : 0, resource);
+            int port = colon ? (int)parse_leading(colon + 1, UINT16_MAX) : -1;
+            cleanup_free char *pair = xasprintf("%d=%s", port, resource);
 
-            if (*pair != '0' && !strlist_contains(pairs, pair))
+            if (port > 0 && !strlist_contains(pairs, pair))
                 strlist_add(pairs, steal_pointer(&pair));
         }
     }
@@ -179,7 +180,7 @@ int backends_find_readiness_port(const struct backends *backends,
                 add_ports(section, backends->readiness, &pairs);
         }
     }
-    return pairs.count ? atoi(pairs.item[0]) : 0;
+    return pairs.count ? (int)parse_leading(pairs.item[0], UINT16_MAX) : 0;
 }
 
 /* ---- The file ---- */

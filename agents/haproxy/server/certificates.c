@@ -375,8 +375,8 @@ static void test_server(const struct inspection *inspection, const char *address
 
     /* A health check on a port of its own uses TLS only with check-ssl. */
     if (check_port && strlist_contains(options, "check-ssl"))
-        port = atoi(check_port);
-    if (!host || !port) { /* Only TCP servers can be tested. */
+        port = (int)parse_leading(check_port, UINT16_MAX);
+    if (!host || port <= 0) { /* Only TCP servers can be tested. */
         results->is_accepted = true;
         return;
     }

@@ -168,7 +168,7 @@ static void plan_step(struct step *step)
                 anticipate_result(step, row, name);
             continue;
         }
-        if (is_final || atoi(row->field[HAPROXY_SESSIONS]) > 0)
+        if (is_final || haproxy_row_may_have_sessions(row))
             act_on_result(step, row, name);
         if (is_final)
             strlist_add(&step->decided, steal_pointer(&name));

@@ -246,7 +246,8 @@ static enum ocf_exit report_failed_start(const struct haproxy_server *server, of
             "config: %.*s: add `transparent`: the bind address is not assigned to this node",
             (int)strcspn(place + 1, "]"), place + 1);
     if (place && strstr(alert, strerror(EADDRINUSE)) && strrchr(alert, ':'))
-        conflict = haproxy_port_owner(server, atoi(strrchr(alert, ':') + 1));
+        conflict =
+            haproxy_port_owner(server, (int)parse_leading(strrchr(alert, ':') + 1, UINT16_MAX));
     if (conflict)
         return ocf_fail(OCF_ERR_GENERIC, "%s (%.*s)", conflict, (int)strcspn(place + 1, "]"),
                         place + 1);

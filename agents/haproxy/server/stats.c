@@ -181,6 +181,14 @@ bool haproxy_row_is_up(const struct haproxy_row *row)
     return !haproxy_row_has_status(row, "DOWN") && !haproxy_row_has_status(row, "MAINT");
 }
 
+bool haproxy_row_may_have_sessions(const struct haproxy_row *row)
+{
+    const char *sessions = row->field[HAPROXY_SESSIONS];
+
+    /* HAProxy leaves a field empty if it does not apply to the row. */
+    return *sessions && parse_leading(sessions, INT32_MAX) != 0;
+}
+
 bool haproxy_row_is_frontend(const struct haproxy_row *row)
 {
     return str_eq(row->field[HAPROXY_TYPE], "0");
@@ -260,10 +268,11 @@ int haproxy_limit_reached(const char *info, const struct haproxy_stat *stat)
     int limit = info_number(info, "\nMaxconn: ");
 
     for_each_row (row, stat) {
-        int own = atoi(row->field[HAPROXY_LIMIT]);
-        bool is_limited = own && (haproxy_row_is_frontend(row) || haproxy_row_is_server(row));
+        int own = (int)parse_leading(row->field[HAPROXY_LIMIT], INT32_MAX);
+        int sessions = (int)parse_leading(row->field[HAPROXY_SESSIONS], INT32_MAX);
+        bool is_limited = own > 0 && (haproxy_row_is_frontend(row) || haproxy_row_is_server(row));
 
-        if (is_limited && is_used_up(atoi(row->field[HAPROXY_SESSIONS]), own))
+        if (is_limited && is_used_up(sessions, own))
             return own;
     }
     return is_used_up(info_number(info, "\nCurrConns: "), limit - limit / SPARE_DIVISOR) ? limit

@@ -65,6 +65,8 @@ bool haproxy_row_is_up(const struct haproxy_row *row);
 /* Returns true if the server's status begins with `prefix`, such as "MAINT". */
 bool haproxy_row_has_status(const struct haproxy_row *row, const char *prefix);
 bool haproxy_row_is_frontend(const struct haproxy_row *row);
+/* Returns true if the row has sessions, or a number of them that cannot be parsed. */
+bool haproxy_row_may_have_sessions(const struct haproxy_row *row);
 
 /*
  * Returns NULL if HAProxy can serve clients, or else an exit reason, which the caller frees. Only

@@ -144,7 +144,7 @@ static void plan_incomplete(struct plan *plan, const struct haproxy_row *row)
 {
     cleanup_free char *name = haproxy_row_name(row);
     bool is_checked = *row->field[HAPROXY_CHECK];
-    bool has_clients = atoi(row->field[HAPROXY_SESSIONS]) > 0;
+    bool has_clients = haproxy_row_may_have_sessions(row);
 
     if (is_checked)
         strlist_add(&plan->disable,

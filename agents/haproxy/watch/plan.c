@@ -60,7 +60,7 @@ static void disable(struct plan *plan, const struct haproxy_row *row, bool must_
 
     if (is_enabled)
         strlist_add(&plan->disable, xasprintf("set server %s state maint;", name));
-    if (must_disconnect && (is_enabled || atoi(row->field[HAPROXY_SESSIONS]) > 0))
+    if (must_disconnect && (is_enabled || haproxy_row_may_have_sessions(row)))
         strlist_add(&plan->to_disconnect, steal_pointer(&name));
 }
 
@@ -78,7 +78,7 @@ static void limit_clients(struct plan *plan, const struct haproxy_row *row, int 
 {
     cleanup_free char *name = haproxy_row_name(row);
 
-    if (limit && limit != atoi(row->field[HAPROXY_LIMIT]))
+    if (limit && limit != parse_leading(row->field[HAPROXY_LIMIT], INT32_MAX))
         strlist_add(&plan->enable, xasprintf("set maxconn server %s %d;", name, limit));
 }
 

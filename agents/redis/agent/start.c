@@ -43,13 +43,15 @@ static int choose_oom_score(const struct redis_server *server)
     int64_t memory = memory_limit(getpid());
     int share = 1000 - (int)(redis_usable_memory(memory) * 1000 / memory);
     cleanup_free char *inherited = nullptr;
+    int raised_by;
 
     if (redis_conf_equals(server->conf, "oom-score-adj", "no") ||
         redis_conf_equals(server->conf, "oom-score-adj", "absolute"))
         return 0;
     if (file_read("/proc/self/oom_score_adj", 16, &inherited) < 0)
         return share;
-    return MIN(MAX(atoi(inherited), 0) + share, 1000);
+    raised_by = (int)parse_leading(inherited, 1000); /* A negative score yields -1. */
+    return raised_by < 0 ? share : MIN(raised_by + share, 1000);
 }
 
 /* Has the kernel kill a fork first. The values are added to the score of choose_oom_score(). */

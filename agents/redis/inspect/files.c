@@ -45,13 +45,16 @@ static bool has_same_addresses(const char *configured, const char *running)
 /* Returns true if the cluster would give a restarted server its present value again. */
 static bool is_restored(const char *name, const char *configured, const char *running)
 {
+    int64_t count;
+
     if (str_eq(name, "bind"))
         return has_same_addresses(configured, running);
     /* A server whose directory has been deleted shows none, and a restart is its remedy. */
     if (str_eq(name, "dir"))
         return !*running;
     /* See keep_database_count() in data_files.c. */
-    return str_eq(name, "databases") && atoi(configured) < atoi(running);
+    return str_eq(name, "databases") && parse_int64(configured, 1, INT32_MAX, &count) == 0 &&
+           count < parse_leading(running, INT32_MAX);
 }
 
 static void read_files(const struct strlist *request, struct comparison *comparison)

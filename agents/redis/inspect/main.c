@@ -29,11 +29,10 @@ static struct address parse_address(const char *text)
     return address;
 }
 
+/* Without a valid timeout, this returns -1, so that every wait fails at once. */
 static int64_t timeout_of(const struct strlist *request)
 {
-    const char *text = strlist_lookup(request, INSPECT_TIMEOUT);
-
-    return text ? atoll(text) : 0;
+    return parse_leading(strlist_lookup(request, INSPECT_TIMEOUT), INT64_MAX);
 }
 
 /* ---- Comparing ---- */
@@ -74,9 +73,9 @@ static void compare(const struct strlist *request, const struct login *login, st
         result.users_checksum = checksum_of(&replica.users);
         result.can_load_dataset = !result.summary.groups[REPORT_GROUP_MODULES].count &&
                                   !differences_have_harmful_setting(&list, "databases");
-        result.is_too_small =
-            differences_have_harmful_setting(&list, "maxmemory") &&
-            atoll(strlist_lookup(&replica.settings, "maxmemory")) < primary.memory_used;
+        result.is_too_small = differences_have_harmful_setting(&list, "maxmemory") &&
+                              parse_leading(strlist_lookup(&replica.settings, "maxmemory"),
+                                            INT64_MAX) < primary.memory_used;
     }
     inspect_write_comparison(&result, reply);
 }

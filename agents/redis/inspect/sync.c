@@ -164,8 +164,10 @@ static const char *find_user_obstacle(const struct sync *run, const struct targe
 static const char *find_data_risk(const struct sync *run, const struct target *target,
                                   const char *name, const char *value)
 {
-    const char *limit = strlist_lookup(&run->source.settings, "maxmemory");
-    bool exceeds_limit = limit && atoll(limit) && atoll(limit) < target->config.memory_used;
+    const char *setting = strlist_lookup(&run->source.settings, "maxmemory");
+    int64_t limit = parse_leading(setting, INT64_MAX);
+    /* A limit that cannot be parsed may be too low. */
+    bool exceeds_limit = setting && limit != 0 && limit < target->config.memory_used;
     bool is_memory_limit = str_eq(name, "maxmemory") || str_eq(name, "maxmemory-policy");
 
     if (str_eq(name, "appendonly") && str_eq(value, "no"))

@@ -37,11 +37,10 @@ static void server_clear(struct server *server)
     free(server->problem);
 }
 
+/* Returns a numeric setting, or -1 if it is unknown. */
 static int setting_of(const struct server *server, const char *name)
 {
-    const char *value = redis_field(&server->settings, name);
-
-    return value ? atoi(value) : -1;
+    return (int)parse_leading(redis_field(&server->settings, name), INT32_MAX);
 }
 
 static const char *describe_error(const struct redis_client *client, int rc)

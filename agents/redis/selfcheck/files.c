@@ -74,7 +74,7 @@ static const char *configured_value(const struct redis_server *server, const cha
         return text_format("%d", redis_port_of_start(server));
     if (is_one_of(name, "dir", "dbfilename", "appendonly", "appendfilename"))
         return strlist_lookup(data_settings, name);
-    if (value && str_eq(name, "unixsocketperm"))
+    if (value && str_eq(name, "unixsocketperm") && str_matches(value, "^[0-7]+$"))
         return text_format("%lo", strtoul(value, nullptr, 8));
     if (value && str_eq(name, "oom-score-adj-values"))
         return text_format("%s %s %s", value, redis_conf_argument(server->conf, name, 1),
@@ -106,14 +106,17 @@ static const char *most_clients(const struct redis_server *server, const char *c
     struct proc_id process;
     const char *line;
     long long files;
+    int64_t wanted;
 
+    if (parse_int64(configured, 0, INT64_MAX, &wanted))
+        return nullptr;
     if (server_recorded(server->context, &process) != PROC_ALIVE ||
         file_read(text_format("/proc/%d/limits", (int)process.pid), LIMITS_MAX, &limits))
         return nullptr;
     line = strstr(limits, "Max open files");
     if (!line || sscanf(line, "Max open files %lld", &files) != 1)
         return nullptr;
-    return text_format("%lld", MIN(files - RESERVED_FILES, atoll(configured)));
+    return text_format("%lld", MIN(files - RESERVED_FILES, wanted));
 }
 
 /* Adds the other ways in which the running server may show a value of its files. */

@@ -83,7 +83,7 @@ static bool may_be_ours(const char *line, bool is_from_node)
 {
     if (client_is_sentinel(line))
         return true;
-    if (!is_from_node && atoi(client_field(line, "age")) > BRIEF_S)
+    if (!is_from_node && parse_leading(client_field(line, "age"), INT64_MAX) > BRIEF_S)
         return false;
     return client_has_cluster_command(line);
 }

@@ -41,13 +41,13 @@ constexpr int TOOL_MS = 2000;
 
 static void report_machine(void)
 {
-    cleanup_free char *overcommit = nullptr;
+    int64_t overcommit = kernel_setting("vm/overcommit_memory");
     cleanup_free char *cpuinfo = nullptr;
 
     SELFCHECK_PRINT(clock_s, time(nullptr));
     SELFCHECK_PRINT(memory_bytes, memory_limit(getpid()));
-    if (file_read("/proc/sys/vm/overcommit_memory", 16, &overcommit) == 0)
-        SELFCHECK_PRINT(overcommit, atoi(overcommit));
+    if (overcommit >= 0)
+        SELFCHECK_PRINT(overcommit, overcommit);
     if (file_read("/proc/cpuinfo", 1 << 24, &cpuinfo) == 0 && strstr(cpuinfo, " hypervisor"))
         SELFCHECK_PRINT(is_virtual, true);
 }

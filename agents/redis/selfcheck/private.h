@@ -18,6 +18,9 @@ struct server_state {
     struct strlist history;   /* The result of config_history_load(). */
 };
 
+/* Returns a numeric kernel setting, such as "vm/overcommit_memory", or -1 if it is unknown. */
+int64_t kernel_setting(const char *name);
+
 /* Prints what the save at the next stop needs. cli/facts/save_fit.c evaluates these facts. */
 void report_save(const struct redis_server *server, struct redis_client *client,
                  const struct redis_info *info);

@@ -92,10 +92,10 @@ static bool save_would_fail(const struct redis_server *server, struct redis_clie
 /* Returns a lower bound: the age of a save in progress, or the configured delay for all keys. */
 static int64_t least_save_ms(struct redis_client *client, const struct redis_info *info)
 {
-    const char *delay = running_setting(client, "rdb-key-save-delay");
-    int64_t delay_us = delay ? atoi(delay) : 0;
+    int64_t delay_us = parse_leading(running_setting(client, "rdb-key-save-delay"), INT32_MAX);
+    int64_t delay_ms = delay_us > 0 ? delay_us * info->keys / 1000 : 0;
 
-    return MAX(MAX(info->rdb_current_duration_s, 0) * 1000, delay_us * info->keys / 1000);
+    return MAX(MAX(info->rdb_current_duration_s, 0) * 1000, delay_ms);
 }
 
 static void report_last_save(const struct redis_server *server, const struct redis_info *info)

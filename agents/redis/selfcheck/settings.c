@@ -43,7 +43,7 @@ static int maxconn_of(const struct haproxy_section *section)
         return UNLIMITED;
     for_each_line (line, section)
         if (str_eq(line->item[0], "maxconn") && line->count > 1)
-            maxconn = atoi(line->item[1]);
+            maxconn = (int)parse_leading(line->item[1], INT32_MAX);
     if (maxconn > 0)
         return maxconn;
     return str_eq(section->kind, "global") ? UNLIMITED : maxconn_of(section->defaults);
@@ -113,14 +113,24 @@ static void report_configuration(pid_t master, const char *resource)
         SELFCHECK_PRINT(haproxy_maxconn, maxconn);
 }
 
+int64_t kernel_setting(const char *name)
+{
+    cleanup_free char *text = nullptr;
+
+    if (file_read(text_format("/proc/sys/%s", name), PROC_MAX, &text))
+        return -1;
+    return parse_leading(text, INT64_MAX);
+}
+
 /* The kernel's IPv4 settings and its count of sockets in TIME_WAIT cover IPv6 as well. */
 static void report_ports(void)
 {
-    cleanup_free char *reuse = nullptr, *range = nullptr, *sockets = nullptr;
+    int64_t reuse = kernel_setting("net/ipv4/tcp_tw_reuse");
+    cleanup_free char *range = nullptr, *sockets = nullptr;
     int first, last, waiting;
 
-    if (file_read("/proc/sys/net/ipv4/tcp_tw_reuse", PROC_MAX, &reuse) == 0)
-        SELFCHECK_PRINT(port_reuse, atoi(reuse));
+    if (reuse >= 0)
+        SELFCHECK_PRINT(port_reuse, reuse);
     if (file_read("/proc/sys/net/ipv4/ip_local_port_range", PROC_MAX, &range) == 0 &&
         sscanf(range, "%d %d", &first, &last) == 2)
         SELFCHECK_PRINT(port_count, last - first + 1);

@@ -150,11 +150,12 @@ bool keepalived_is_eligible(const struct ocf_context *context)
 
 bool keepalived_find_child(const struct ocf_context *context, struct proc_id *child)
 {
-    cleanup_free char *pid = state_file_read(context->run_dir, CHILD_PID_FILE);
+    cleanup_free char *text = state_file_read(context->run_dir, CHILD_PID_FILE);
+    pid_t pid = (pid_t)parse_leading(text, INT32_MAX);
     cleanup_free char *pid_path = keepalived_path(context, "vrrp.pid");
     cleanup_strlist struct strlist arguments = {};
 
-    if (!pid || proc_identify((pid_t)atoi(pid), child))
+    if (pid <= 0 || proc_identify(pid, child))
         return false;
     /* The PID may have been reused. */
     if (!proc_is_owned_by(child, 0) || proc_arguments(child->pid, &arguments))

@@ -322,10 +322,11 @@ static void on_min_replicas_reply(void *data, const struct redis_reply *reply)
 {
     struct redis_server *server = data;
     const char *value = reply->rc ? nullptr : redis_field(reply->elements, "min-replicas-to-write");
+    int64_t lowered;
 
-    if (!value || atoi(value) >= server->min_replicas)
+    if (parse_int64(value, 0, server->min_replicas - 1, &lowered))
         return;
-    server->min_replicas = atoi(value);
+    server->min_replicas = (int)lowered;
     log_notice("min-replicas-to-write was lowered to %d at run time", server->min_replicas);
 }
 

@@ -343,8 +343,9 @@ static void keep_database_count(const struct strlist *recorded, struct strlist *
                                 struct strlist *options)
 {
     const char *previous = strlist_lookup(recorded, "databases");
+    int64_t count = parse_leading(strlist_lookup(configured, "databases"), INT64_MAX);
 
-    if (!previous || atoi(previous) <= atoi(strlist_lookup(configured, "databases")))
+    if (parse_leading(previous, INT64_MAX) <= count)
         return;
     log_warning("redis.conf has fewer databases than the data files; starting with `databases %s`",
                 previous);

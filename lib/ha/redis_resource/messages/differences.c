@@ -194,7 +194,8 @@ static void compare_modules(const struct running_config *replica,
         if (!actual)
             add(list, DIFFERENCE_MODULE, true, name, xasprintf("module %s is missing", name));
         else if (!str_eq(actual, wanted))
-            add(list, DIFFERENCE_MODULE, atoll(actual) < atoll(wanted), name,
+            add(list, DIFFERENCE_MODULE,
+                parse_leading(actual, INT64_MAX) < parse_leading(wanted, INT64_MAX), name,
                 xasprintf("module %s has version %s instead of %s", name, actual, wanted));
     }
     for (size_t i = 0; i < replica->modules.count; i++) {

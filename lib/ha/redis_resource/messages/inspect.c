@@ -23,7 +23,7 @@ static void begin_request(const char *task, int64_t timeout_ms, struct strlist *
 static int call(struct unprivileged *inspector, const struct strlist *request,
                 struct strlist *reply)
 {
-    int64_t timeout_ms = atoll(strlist_lookup(request, INSPECT_TIMEOUT));
+    int64_t timeout_ms = parse_leading(strlist_lookup(request, INSPECT_TIMEOUT), INT64_MAX);
 
     return unprivileged_call(inspector, request, deadline_in(timeout_ms + MARGIN_MS), reply);
 }

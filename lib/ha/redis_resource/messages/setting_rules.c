@@ -64,10 +64,12 @@ static bool has_value(const struct running_config *config, const char *name, con
     return str_eq(strlist_lookup(&config->settings, name), value);
 }
 
-/* Compares two limits, of which 0 means unlimited. */
+/* Compares two limits, which may end in "%". 0 means unlimited, and an unknown one may be lower. */
 static bool is_lower_limit(const char *actual, const char *wanted)
 {
-    return atoll(actual) != 0 && (atoll(wanted) == 0 || atoll(actual) < atoll(wanted));
+    int64_t limit = parse_leading(actual, INT64_MAX), needed = parse_leading(wanted, INT64_MAX);
+
+    return limit != 0 && (needed <= 0 || limit < needed);
 }
 
 /* Returns true if two eviction policies choose among the same keys: none, volatile ones, or all. */

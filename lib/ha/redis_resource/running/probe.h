@@ -87,14 +87,14 @@ bool redis_find_running(const struct redis_server *server, struct proc_id *id);
 static inline bool redis_has_retired(const struct redis_info *info)
 {
     return str_eq(info->primary_host, REDIS_DETACHED_HOST) &&
-           info->primary_port == atoi(REDIS_RETIRED_PORT);
+           info->primary_port == parse_leading(REDIS_RETIRED_PORT, UINT16_MAX);
 }
 
 /* Returns true if the server is detached, but has not retired. */
 static inline bool redis_awaits_role(const struct redis_info *info)
 {
     return str_eq(info->primary_host, REDIS_DETACHED_HOST) &&
-           info->primary_port == atoi(REDIS_DETACHED_PORT);
+           info->primary_port == parse_leading(REDIS_DETACHED_PORT, UINT16_MAX);
 }
 
 static inline bool redis_is_detached(const struct redis_info *info)

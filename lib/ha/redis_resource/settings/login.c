@@ -55,7 +55,8 @@ void login_open(struct login *login, const struct strlist *settings)
         .endpoint = {.username = strlist_lookup(settings, LOGIN_USERNAME),
                      .password = strlist_lookup(settings, LOGIN_PASSWORD),
                      .tls = identity ? &login->tls : nullptr},
-        .owner.uid = owner ? (uid_t)strtoul(owner, nullptr, 10) : 0,
+        /* No user has the ID -1, so an invalid one matches no server. */
+        .owner.uid = owner ? (uid_t)parse_leading(owner, UINT32_MAX) : 0,
     };
     login->ca_fd = open_as_file(strlist_lookup(settings, LOGIN_AUTHORITIES), &login->tls.ca_file);
     login->identity_fd = open_as_file(identity, &login->tls.cert_file);
