@@ -1,15 +1,25 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Runs the tests against Valkey instead of Redis if RHA_SERVER=valkey is set.
+"""Runs the tests against another server than Debian's Redis, which RHA_SERVER names.
 
-Tests use the program names, directories and user of Debian's Redis packages. Commands and files
-pass through named(), which translates these names. Names that belong to the agents, such as the
-resource and /run/redis-ha, are not translated.
+With redis-8 or valkey-9, a lab's nodes have conda-forge's programs in place of Debian's. Valkey has
+links with the names of Redis, so the directories and the user stay the same.
+
+With valkey, all tests use Debian's Valkey packages. Tests use the program names, directories and
+user of Debian's Redis packages. Commands and files pass through named(), which translates these
+names. Names that belong to the agents, such as the resource and /run/redis-ha, are not translated.
 """
 
 import os
 import re
+from pathlib import Path
 
-SERVER = os.environ.get("RHA_SERVER", "redis")  # This is also the name of Debian's system user.
+CONDA_SERVERS = ("redis-8", "valkey-9")
+CHOSEN = os.environ.get("RHA_SERVER", "redis")
+if CHOSEN not in ("redis", "valkey", *CONDA_SERVERS):
+    raise SystemExit(f"RHA_SERVER: unknown server '{CHOSEN}'; expected redis, valkey, {' or '.join(CONDA_SERVERS)}")
+SERVER = "valkey" if CHOSEN == "valkey" else "redis"  # This is also the name of Debian's system user.
+# Directories that cover the host's files on each node. `tests/prepare conda` fills them.
+LAYERS = [str(Path(__file__).resolve().parents[1] / f"build/conda/{CHOSEN}/layer")] if CHOSEN in CONDA_SERVERS else []
 NAMES = [
     (re.compile(pattern), name)
     for pattern, name in (

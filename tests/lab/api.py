@@ -18,7 +18,7 @@ import tempfile
 import time
 from pathlib import Path
 
-from valkey import HIDDEN
+from valkey import HIDDEN, LAYERS
 
 from . import launch, memory
 from .corosync import TRANSPORTS
@@ -95,6 +95,7 @@ class Lab:
             "named": named,
             "install_dir": _install_dir(install_dir),
             "hidden": HIDDEN,
+            "layers": LAYERS,
             "token_ms": round(token * 1000),
             "transport": transport,
             "data_disks": data_disks,

@@ -93,10 +93,9 @@ def create(disks, config, name):
     """Creates the disk of a node for its first boot. Returns the directory with its usr, etc and var."""
     root = disks / name / "root"
     _make_opaque(disks / name / AGENT_STATE)
+    layers = [Path(layer).resolve(strict=True) for layer in (config["install_dir"], *config["layers"], "/") if layer]
     for part in PARTS:
-        lower = [Path("/", part)]
-        if config["install_dir"] and Path(config["install_dir"], part).is_dir():
-            lower.insert(0, Path(config["install_dir"], part))
+        lower = [layer / part for layer in layers if (layer / part).is_dir()]
         _overlay(disks / name / part, ":".join(_escaped(p) for p in lower), root / part)
     for path in NOT_INHERITED:
         _empty(root / path)
