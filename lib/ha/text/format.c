@@ -190,7 +190,7 @@ const char *format_cause(const struct report_promotion *promotion)
         [REDIS_CAUSE_LOST] = "the cluster lost contact with %s",
         [REDIS_CAUSE_FORCED] = "forced by an operator",
         [REDIS_CAUSE_STAYED] = "the primary resumed after the other nodes had declared it failed",
-        [REDIS_CAUSE_FULL] = "%s could not save its data, or had reached maxmemory",
+        [REDIS_CAUSE_FULL] = "%s could not save its data, lacked its AOF, or had reached maxmemory",
         [REDIS_CAUSE_GATE] = "redis-gate on %s failed",
         [REDIS_CAUSE_RECONFIGURED] = "synchronous mode was switched, or its servers changed",
         [REDIS_CAUSE_TAKEOVER] = "takeover from the upstream",
