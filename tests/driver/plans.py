@@ -13,6 +13,8 @@ import sys
 from dataclasses import replace
 from pathlib import Path
 
+from valkey import CHOSEN, CONDA_SERVERS
+
 from .runner import Job, Parallel, TwoAtATime, jobs_of
 
 TOP = Path(__file__).resolve().parents[2]
@@ -91,17 +93,22 @@ def with_sanitized_helpers(job):
     return with_environment(job, f"RHA_SANITIZED_BUILD={BUILD / 'sanitized'}")
 
 
+def results_of(job):
+    """A pass with one server does not count for another."""
+    return RESULTS / (f"{job.name}.txt" if CHOSEN == "redis" else f"{job.name}-{CHOSEN}.txt")
+
+
 def record_results(plan, resumes):
     """Gives each pytest job of a plan a file of its own in RESULTS. See resume.py."""
     for job in jobs_of(plan):
         if "pytest" in job.command:
-            job.command = [*job.command, f"--results={RESULTS / job.name}.txt", *["--resume"] * resumes]
+            job.command = [*job.command, f"--results={results_of(job)}", *["--resume"] * resumes]
 
 
 def forget_results(plan):
     """Deletes older results at once, so that they do not count if the run is interrupted before their job."""
     for job in jobs_of(plan):
-        (RESULTS / f"{job.name}.txt").unlink(missing_ok=True)
+        results_of(job).unlink(missing_ok=True)
 
 
 def simulation(name, *settings, build="plain"):
@@ -144,7 +151,8 @@ UPSTREAM_VERSIONS = [
     "tests/cluster/standby/test_move_in.py::test_another_server_moves_in_from_this_one",
 ]
 
-INSTALL = prepare("build", "install", "plain")
+CHOSEN_SERVER = [conda(CHOSEN)] if CHOSEN in CONDA_SERVERS else []
+INSTALL = [prepare("build", "install", "plain"), *CHOSEN_SERVER]
 BUILD_TESTS = prepare("build-tests", "make", "plain", "check", "TESTS=")
 BUILD_SANITIZED = prepare("build-sanitized", "make", "sanitized")
 BUILD_SANITIZED_TESTS = prepare("build-sanitized", "make", "sanitized", "check", "TESTS=")
@@ -158,6 +166,8 @@ DRIVER = pytest("driver", "tests/driver", "--ignore=tests/driver/test_make_check
 # Ansible keeps a core busy, so the parts of the role alternate with others.
 SUBJECTS = """role recovery role_nodes status role_proxies failover life_cycle network deployment operations topologies
     package remedies standby virtual_ip size backup pacemaker synchronous profiles routing security sentinel""".split()
+# What these subjects test depends most on the server.
+SERVER_SUBJECTS = ("standby", "synchronous", "backup", "recovery", "sentinel", "security")
 SPLIT_OFF = {
     "role": cluster_modules("ansible", "ansible_password", "ansible_tls", "ansible_upkeep"),
     "role_nodes": cluster_modules("ansible_nodes"),
@@ -310,6 +320,10 @@ def release():
     def cluster(name, *selection, marks="not other_profile"):
         return pytest(name, *selection, "-m", f"(gate or release) and {marks}", "--moves=100", "--join-crashes=30")
 
+    def with_server(name):
+        job = cluster(f"cluster-{name}", *(f"tests/cluster/{subject}" for subject in SERVER_SUBJECTS))
+        return with_environment(job, f"RHA_SERVER={name}")
+
     agent = with_sanitized_helpers(pytest("agent", "tests/agent", *GATE))
     model = pytest("model", "tests/model", "-m", "release")
     unit = make("unit-sanitized", "sanitized", "check", "TESTS=$(short_tests)")
@@ -328,8 +342,10 @@ def release():
     ]
     return [
         INSTALL,
+        *map(conda, CONDA_SERVERS),
         PARTS["speed"],
         Parallel([[Parallel([first_lab, second_lab]), single_lab], without_lab]),
+        Parallel(map(with_server, CONDA_SERVERS)),
         Parallel([[unit, agent, UNPRIVILEGED], [SOURCE, DRIVER, model]]),
     ]
 
@@ -344,13 +360,14 @@ def coverage(*names):
     counting = PARTS | {"unit": make("unit", "coverage", "check"), "agent": pytest("agent", "tests/agent")}
     # These parts run other builds or none, or would only measure the counters.
     omitted = ("source", "fuzz", "protocol", "speed", "debian-testing")
-    return [prepare("build", "install", "coverage"), *arrange(counting, set(names) - set(omitted))]
+    return [prepare("build", "install", "coverage"), *CHOSEN_SERVER, *arrange(counting, set(names) - set(omitted))]
 
 
 def stack():
     """quickstart test-stack: whether this system's cluster stack works with the agents"""
     return [
         prepare("build", "install", "strict"),
+        *CHOSEN_SERVER,
         pytest(
             "stack",
             *cluster_modules("guarantees", "synchronous_routing", "racing_routes"),
