@@ -459,13 +459,27 @@ void attr_manager_set(struct attr_manager *manager, const char *name, const char
     write_pending(manager);
 }
 
+static bool is_outdated(const struct attribute *attribute, const struct strlist *in_cib)
+{
+    return !str_eq(attribute->value, strlist_lookup(in_cib, attribute->name)) &&
+           deadline_passed(attribute->in_transit);
+}
+
+bool attr_manager_agrees(const struct attr_manager *manager, const struct strlist *in_cib)
+{
+    for (const struct attribute *attribute = manager->attributes; attribute;
+         attribute = attribute->next) {
+        if (is_outdated(attribute, in_cib))
+            return false;
+    }
+    return true;
+}
+
 void attr_manager_correct(struct attr_manager *manager, const struct strlist *in_cib)
 {
     for (struct attribute *attribute = manager->attributes; attribute;
          attribute = attribute->next) {
-        bool differs = !str_eq(attribute->value, strlist_lookup(in_cib, attribute->name));
-
-        if (differs && deadline_passed(attribute->in_transit))
+        if (is_outdated(attribute, in_cib))
             attribute->is_pending = attribute->is_forced = true;
     }
     write_pending(manager);

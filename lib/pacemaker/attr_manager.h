@@ -48,9 +48,11 @@ struct attr_manager *attr_manager_open(struct loop *loop, const struct attr_mana
 void attr_manager_set(struct attr_manager *manager, const char *name, const char *value,
                       unsigned dampening_ms);
 /*
- * Compares the desired values with `in_cib`, a list of NAME=VALUE, and has attrd's elected writer
- * write those that differ. A value that was set very recently is assumed to be on its way.
+ * Returns true if `in_cib`, a list of NAME=VALUE, has the desired values. A value that was set very
+ * recently is assumed to be on its way.
  */
+bool attr_manager_agrees(const struct attr_manager *manager, const struct strlist *in_cib);
+/* Has attrd's elected writer write the values that do not agree. */
 void attr_manager_correct(struct attr_manager *manager, const struct strlist *in_cib);
 /*
  * Makes the local attrd write the attributes of all nodes and programs to the CIB.

@@ -616,6 +616,7 @@ static void report_reason(const char *name, char *reason)
       degrade(&n2->redis_failure, finding_reason(FINDING_SAVE_DISK_FULL, "dir", "/d")); \
       degrade(&n3->redis_failure, \
               finding_reason(FINDING_SAVE_DENIED, "dir", "/d", "user", "redis", "error", "no"))) \
+    X(repairs_do_not_help, DEGRADED, "repair-failing node=n3", n3->redis.failing_repairs = 0x80000003) \
     /* Memory. */ \
     X(fork_was_killed, OK, "out-of-memory node=n2", \
       n2->redis.oom.limit = 1; n2->redis.oom.fork_s = NOW_S - 5) \

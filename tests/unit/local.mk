@@ -66,6 +66,7 @@ unit_tests = \
 	%D%/test_redis_record \
 	%D%/test_redis_tls \
 	%D%/test_redis_upstream \
+	%D%/test_repair \
 	%D%/test_request_server \
 	%D%/test_route \
 	%D%/test_run \

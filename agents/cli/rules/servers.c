@@ -6,6 +6,7 @@
 #include "agents/cli/rules/private.h"
 
 #include "lib/ha/redis_resource/running/acl_check.h"
+#include "lib/ha/resource/repair.h"
 
 /* ---- The server is not running ---- */
 
@@ -518,4 +519,21 @@ void rule_server_degraded(const struct facts *facts, const struct facts_node *no
                              monitor);
         break;
     }
+}
+
+void rule_failing_repairs(const struct facts *facts, const struct facts_node *node,
+                          struct findings *findings)
+{
+    cleanup_strlist struct strlist repairs = {};
+
+    if (!node->redis.failing_repairs)
+        return;
+    for (int kind = 0; kind < REPAIR_KINDS; kind++) {
+        if (node->redis.failing_repairs & 1U << kind)
+            strlist_append(&repairs, repair_descriptions[kind], nullptr);
+    }
+    if (node->redis.failing_repairs >> REPAIR_KINDS)
+        strlist_append(&repairs, "a repair of a later release", nullptr);
+    findings_add(findings, FINDING_REPAIR_FAILING, node->name, "repairs",
+                 text_own(strlist_join((const char *const *)repairs.item, ", ", " and ")));
 }

@@ -16,6 +16,7 @@
 #include "agents/haproxy/watch/receiver.h"
 #include "lib/base/log.h"
 #include "lib/ha/resource/helper.h"
+#include "lib/ha/resource/repair.h"
 #include "lib/ha/routing/haproxy_diagnostics.h"
 #include "lib/ha/routing/vip_clients.h"
 #include "lib/pacemaker/cib.h"
@@ -57,6 +58,7 @@ struct haproxy_watch {
     bool is_outdone;
     bool needs_reload;
     int64_t next_reload_ms;
+    struct repair reloads;
 };
 
 /* ---- worker thread ---- */
@@ -175,12 +177,16 @@ static void add_servers(struct haproxy_watch *watch, struct haproxy_server *serv
 {
     cleanup_free char *problem = nullptr;
 
+    if (!watch->needs_reload)
+        repair_not_needed(&watch->reloads, &watch->context, REPAIR_HAPROXY_SERVERS);
     if (!watch->needs_reload || clock_ms() < watch->next_reload_ms)
         return;
     if (haproxy_config_has_changed(server) || !haproxy_certificates_are_current(server)) {
         watch->next_reload_ms = clock_ms() + RELOAD_RETRY_MS;
         return;
     }
+    if (!repair_try(&watch->reloads, &watch->context, REPAIR_HAPROXY_SERVERS))
+        return;
     if (haproxy_config_check(server, &problem) == 0 && haproxy_reload(server, &problem) == 0) {
         log_notice("Reloaded HAProxy to add a server");
         watch->next_reload_ms = clock_ms() + RECEIVER_INTERVAL_MS + POLL_MS;

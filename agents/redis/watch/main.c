@@ -24,6 +24,7 @@
 #include "agents/redis/watch/monitor/certificates.h"
 #include "agents/redis/watch/monitor/comparison.h"
 #include "agents/redis/watch/monitor/poller.h"
+#include "agents/redis/watch/monitor/repairs.h"
 #include "agents/redis/watch/monitor/selfchecks.h"
 #include "agents/redis/watch/monitor/snapshot.h"
 #include "agents/redis/watch/pacemaker/attributes.h"
@@ -271,6 +272,7 @@ static int open_modules(void *data)
     watch->gate_mode = gate_mode_open(watch);
     watch->comparison = comparison_open(watch);
     watch->selfchecks = selfchecks_open(watch);
+    watch->repair_monitor = repair_monitor_open(watch);
     watch->path_prober = path_prober_open(watch);
     watch->verdict_publisher = verdict_publisher_open(watch);
     watch->report_socket = report_socket_open(watch);

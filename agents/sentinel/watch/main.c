@@ -20,6 +20,7 @@
 #include "lib/corosync/cpg_group.h"
 #include "lib/corosync/votes.h"
 #include "lib/ha/resource/helper.h"
+#include "lib/ha/resource/repair.h"
 #include "lib/ha/routing/relay.h"
 #include "lib/ha/routing/route.h"
 #include "lib/loop/loop.h"
@@ -78,6 +79,7 @@ struct feed {
 
     size_t peer_count;
     struct peer peers[NODES_MAX]; /* One for each other node in the CPG group. */
+    struct repair surplus_peers, stale_address; /* Each of these is removed by a reset. */
     bool is_introduced;           /* Our introduction has been sent. */
 
     int64_t probe_ms; /* When the last probe began. */
@@ -192,6 +194,15 @@ static void reset_sentinel(struct feed *feed, const struct sentinel_entry *prima
 {
     (void)redis_async_command_args(feed->sentinel, RESPONSE_MS, on_command_reply, feed, "SENTINEL",
                                    "RESET", primary->name);
+}
+
+/* Returns true if an outdated entry should be removed now. That repeats while it comes back. */
+static bool is_reset_due(struct feed *feed, struct repair *repair, bool is_present)
+{
+    if (is_present)
+        return repair_try(repair, &feed->context, REPAIR_SENTINEL);
+    repair_not_needed(repair, &feed->context, REPAIR_SENTINEL);
+    return false;
 }
 
 /*
@@ -452,9 +463,10 @@ static void on_nodes_counted(void *data, int rc)
     struct feed *feed = data;
     const struct sentinel_entry *primary = &feed->view.primary;
 
-    if (rc || !feed->is_connected)
+    if (rc || !feed->is_connected || primary->is_sdown)
         return;
-    if (primary->other_sentinels < (int)votes_count_voting(&feed->votes) || primary->is_sdown)
+    if (!is_reset_due(feed, &feed->surplus_peers,
+                      primary->other_sentinels >= (int)votes_count_voting(&feed->votes)))
         return;
     log_notice("Resetting Sentinel to drop the Sentinels of removed nodes");
     reset_sentinel(feed, primary);
@@ -469,7 +481,11 @@ static void check_for_removed_nodes(struct feed *feed)
 {
     int64_t now = clock_ms();
 
-    if (feed->view.primary.other_sentinels < feed->view.usable || now < feed->nodes_ms + NODES_MS)
+    if (feed->view.primary.other_sentinels < feed->view.usable) {
+        repair_not_needed(&feed->surplus_peers, &feed->context, REPAIR_SENTINEL);
+        return;
+    }
+    if (now < feed->nodes_ms + NODES_MS)
         return;
     feed->nodes_ms = now;
     (void)worker_start(feed->worker, count_nodes, on_nodes_counted);
@@ -568,15 +584,17 @@ static void on_replicas_reply(void *data, const struct redis_reply *reply)
     struct sentinel_entry entries[SENTINEL_ENTRIES_MAX];
     size_t count =
         reply->rc ? 0 : sentinel_entries_read(reply->elements, entries, ARRAY_SIZE(entries));
+    const char *previous = nullptr;
 
     for (size_t i = 0; i < count; i++) {
-        if (!*entries[i].run_id || !str_eq(entries[i].run_id, primary->run_id))
-            continue;
-        log_notice("Resetting Sentinel to drop the primary's previous address %s", entries[i].host);
-        reset_sentinel(feed, primary);
-        introduce_peers(feed, primary);
-        return;
+        if (*entries[i].run_id && str_eq(entries[i].run_id, primary->run_id))
+            previous = entries[i].host;
     }
+    if (!is_reset_due(feed, &feed->stale_address, previous))
+        return;
+    log_notice("Resetting Sentinel to drop the primary's previous address %s", previous);
+    reset_sentinel(feed, primary);
+    introduce_peers(feed, primary);
 }
 
 static void on_quorum_reply(void *data, const struct redis_reply *reply)

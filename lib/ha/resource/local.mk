@@ -6,6 +6,7 @@ lib_librha_a_SOURCES += \
 	%D%/lost_monitor.c %D%/lost_monitor.h \
 	%D%/process.c %D%/process.h \
 	%D%/product.c %D%/product.h \
+	%D%/repair.c %D%/repair.h \
 	%D%/risk.c %D%/risk.h \
 	%D%/state_file.c %D%/state_file.h \
 	%D%/versions.c %D%/versions.h

@@ -221,6 +221,7 @@ static void add_node(const struct watch *watch, const struct protocol_member *m,
         node->tested = display->tested;
         node->damaged = display->damaged;
         node->oom = display->oom;
+        node->failing_repairs = display->failing_repairs;
         node->file_loss = display->file_loss;
         node->lacks_aof = state->newest.is_durable && state->full && !state->vote.is_on_disk;
         node->is_busy = state->is_busy;

@@ -203,6 +203,7 @@ static void publish(struct history *h, const struct protocol *p, uint64_t recove
                                      .set_aside_epoch = h->display.set_aside_epoch,
                                      .damaged = h->display.damaged,
                                      .oom = h->display.oom,
+                                     .failing_repairs = h->display.failing_repairs,
                                      .file_loss = h->display.file_loss,
                                      .progress = h->display.progress,
                                      .upstream = h->display.upstream,

@@ -97,6 +97,7 @@ struct watch {
     struct snapshots *snapshots;
     struct comparison *comparison;
     struct selfchecks *selfchecks;
+    struct repair_monitor *repair_monitor;
     struct poller *poller;
     struct certificate_monitor *certificate_monitor;
     struct gate_mode *gate_mode;

@@ -12,6 +12,7 @@
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/running/probe.h"
 #include "lib/ha/redis_resource/settings/aof_settings.h"
+#include "lib/ha/resource/repair.h"
 #include <errno.h>
 
 /* The interval between attempts to rewrite the AOF or to save the state. */
@@ -35,6 +36,7 @@ struct aof_overrides {
     struct info_snapshot previous;
     bool is_rewriting; /* The server has accepted the request for a rewrite. */
     int64_t rewrite_due_ms;
+    struct repair repair;
 
     struct worker *worker;
     enum aof_gap saved; /* The worker reads this while it is busy. */
@@ -191,7 +193,8 @@ static void repair_gap(struct aof_overrides *overrides, const struct redis_info 
         log_notice("the AOF has been rewritten, and has all of the server's data");
         overrides->gap = AOF_GAP_NONE;
         overrides->rewrite_due_ms = 0;
-    } else if (clock_ms() >= overrides->rewrite_due_ms) {
+    } else if (clock_ms() >= overrides->rewrite_due_ms &&
+               repair_try(&overrides->repair, &overrides->watch->context, REPAIR_AOF_GAP)) {
         log_notice("rewriting the AOF, which may lack the writes that arrived during a full sync");
         overrides->rewrite_due_ms = clock_ms() + RETRY_MS;
         commands_rewrite_aof(overrides->watch->commands, on_rewrite_reply, overrides);
@@ -213,7 +216,9 @@ void aof_overrides_update(struct aof_overrides *overrides, const struct redis_in
     if (!overrides->is_tracking)
         return;
     /* With no sign of a gap, the rewrite is only a precaution, and the server keeps counting. */
-    if (overrides->gap != AOF_GAP_NONE && !overrides->was_exposed)
+    if (overrides->gap == AOF_GAP_NONE)
+        repair_not_needed(&overrides->repair, &overrides->watch->context, REPAIR_AOF_GAP);
+    else if (!overrides->was_exposed)
         repair_gap(overrides, info, snapshot);
     save_if_changed(overrides);
     /* The start has already decided whether such a server has the data of its watermark. */

@@ -9,6 +9,7 @@
 #include "agents/redis/watch/server/commands.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
+#include "lib/ha/resource/repair.h"
 #include <errno.h>
 
 constexpr int ENTRIES_MAX = 10000; /* The server lists this many within a few milliseconds. */
@@ -21,6 +22,7 @@ struct error_table {
     int64_t counted_errors; /* total_error_replies when the entries were last requested, or 0. */
     int64_t reset_due_ms;   /* When a failed reset is repeated, or 0. */
     bool was_denied;        /* The denial has been logged. */
+    struct repair retries;
 };
 
 static void on_reset_reply(void *data, const struct redis_reply *reply)
@@ -79,9 +81,13 @@ void error_table_update(struct error_table *table, const struct redis_info *info
     }
     if (table->reset_due_ms) {
         /* The table is known to be large, and listing it would only stall the server. */
-        if (clock_ms() >= table->reset_due_ms)
+        if (clock_ms() >= table->reset_due_ms &&
+            repair_try(&table->retries, &table->watch->context, REPAIR_ERROR_TABLE))
             send_reset(table);
-    } else if (info->errors - table->counted_errors >= ENTRIES_MAX) {
+        return;
+    }
+    repair_not_needed(&table->retries, &table->watch->context, REPAIR_ERROR_TABLE);
+    if (info->errors - table->counted_errors >= ENTRIES_MAX) {
         table->counted_errors = info->errors;
         (void)commands_send(table->watch->commands, on_entries_reply, table,
                             COMMAND("INFO", "errorstats"));

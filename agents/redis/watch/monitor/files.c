@@ -9,6 +9,7 @@
 #include "lib/base/file.h"
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/data/aof_check.h"
+#include "lib/ha/resource/repair.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -41,6 +42,7 @@ struct file_monitor {
     struct worker *worker;
     struct check check;
     int64_t check_ms, repair_ms; /* When the next of each is due. */
+    struct repair repair;
 
     /* The rest is about the process `run`. */
     uint64_t run;
@@ -156,6 +158,7 @@ static void judge_data_file(struct file_monitor *monitor, int rc)
     if (!monitor->is_suspect) {
         monitor->lost = LOST_FILE_NONE;
         monitor->repair_ms = 0;
+        repair_not_needed(&monitor->repair, &monitor->watch->context, REPAIR_DATA_FILE);
     } else if (is_repeated && !may_lack_only_tail(monitor, rc)) {
         monitor->lost = check->kind;
     }
@@ -267,6 +270,8 @@ void file_monitor_repair(struct file_monitor *monitor)
         return;
     if (snapshot->has_child || snapshot->aof != monitor->check.info.aof_enabled ||
         !protocol_may_replace_files(p))
+        return;
+    if (!repair_try(&monitor->repair, &monitor->watch->context, REPAIR_DATA_FILE))
         return;
     log_notice("having the server write its %s again", snapshot->aof ? "AOF" : "RDB file");
     monitor->repair_ms = clock_ms() + RETRY_MS;

@@ -8,6 +8,7 @@ agents_libagents_a_SOURCES += \
 	%D%/files.c %D%/files.h \
 	%D%/poller.c %D%/poller.h \
 	%D%/rejected_writes.c %D%/rejected_writes.h \
+	%D%/repairs.c %D%/repairs.h \
 	%D%/saves.c %D%/saves.h \
 	%D%/selfchecks.c %D%/selfchecks.h \
 	%D%/snapshot.c %D%/snapshot.h \

@@ -12,6 +12,7 @@
 #include "agents/redis/watch/server/commands.h"
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/settings/state_formats.h"
+#include "lib/ha/resource/repair.h"
 #include <inttypes.h>
 #include <sys/param.h>
 
@@ -37,6 +38,7 @@ struct rejected_writes {
     bool has_new_replid;   /* The link can only come up again through a full sync. */
     uint64_t resynced_run; /* The last process that was made to request a full sync. */
     int64_t next_relink_ms;
+    struct repair relink;
 
     struct worker *worker;
     struct record saved; /* The worker reads this while it is busy. */
@@ -205,7 +207,11 @@ static void replace_link_without_offset(struct rejected_writes *tracker,
 {
     bool lacks_offset = info->link_up && info->has_backlog && info->backlog_start == 0;
 
+    if (info->link_up && !lacks_offset)
+        repair_not_needed(&tracker->relink, &tracker->watch->context, REPAIR_LINK);
     if (!lacks_offset || clock_ms() < tracker->next_relink_ms)
+        return;
+    if (!repair_try(&tracker->relink, &tracker->watch->context, REPAIR_LINK))
         return;
     tracker->next_relink_ms = clock_ms() + RELINK_MS;
     request_full_sync(tracker, info, "the server has connected without PSYNC, and has no offset");

@@ -16,6 +16,7 @@
 #include "agents/redis/watch/core/stall.h"
 #include "agents/redis/watch/pacemaker/markers.h"
 #include "lib/base/log.h"
+#include "lib/ha/resource/repair.h"
 #include "lib/pacemaker/attr_readback.h"
 #include "lib/pacemaker/cib.h"
 #include <string.h>
@@ -35,6 +36,7 @@ struct attribute_repair {
     struct worker *worker;
     struct deadline at_risk;       /* The CIB is read frequently until this time. */
     bool has_loss;                 /* The previous read found a lost attribute. */
+    struct repair attempts;
     struct attr_readback readback; /* This belongs to the thread while it runs. */
     bool lacks_history;            /* So does this. */
     struct deadline next_touch;
@@ -55,6 +57,20 @@ static void refresh(const struct attribute_repair *repair)
     attr_manager_refresh(repair->manager);
 }
 
+/* Returns true if the attributes should be written now. In a stalled ring, no write arrives. */
+static bool is_write_due(struct attribute_repair *repair)
+{
+    const struct watch *watch = repair->watch;
+    const struct attr_readback *readback = &repair->readback;
+
+    if (!readback->lost && attr_manager_agrees(repair->manager, &readback->values)) {
+        repair_not_needed(&repair->attempts, &watch->context, REPAIR_ATTRIBUTES);
+        return false;
+    }
+    return !stall_is_in_progress(watch->protocol) &&
+           repair_try(&repair->attempts, &watch->context, REPAIR_ATTRIBUTES);
+}
+
 static void apply_readback(struct attribute_repair *repair)
 {
     const char *lost = repair->readback.lost;
@@ -64,6 +80,8 @@ static void apply_readback(struct attribute_repair *repair)
         repair->at_risk = deadline_in(AT_RISK_MS);
     }
     repair->has_loss = lost != nullptr;
+    if (!is_write_due(repair))
+        return;
     if (lost)
         refresh(repair);
     attr_manager_correct(repair->manager, &repair->readback.values);
@@ -135,6 +153,7 @@ static void on_timer(void *data)
 
 void attribute_repair_expect_loss(struct attribute_repair *repair)
 {
+    repair->attempts = (struct repair){}; /* This loss would have a new cause. */
     repair->at_risk = deadline_in(AT_RISK_MS);
     loop_timer_start(repair->timer, AT_RISK_INTERVAL_MS);
 }

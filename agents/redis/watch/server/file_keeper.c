@@ -7,6 +7,7 @@
 #include "agents/redis/watch/server/commands.h"
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/data/set_aside.h"
+#include "lib/ha/resource/repair.h"
 #include <errno.h>
 #include <string.h>
 
@@ -19,6 +20,7 @@ struct file_keeper {
     int error;            /* The result of the last attempt. */
     uint64_t saved_epoch; /* The last epoch for which BGSAVE was sent. */
     uint64_t sent_s;      /* The Unix time of that. */
+    struct repair saves;
 
     /* These belong to the worker while it is busy. */
     struct privileges user;
@@ -100,9 +102,14 @@ static bool save_before_replacement(struct file_keeper *keeper, uint64_t epoch)
     if (snapshot->has_child)
         return false;
     if (keeper->saved_epoch == epoch) {
-        if (snapshot->saved_s >= keeper->sent_s && snapshot->memory_capacity)
+        if (snapshot->saved_s >= keeper->sent_s && snapshot->memory_capacity) {
+            keeper->saves = (struct repair){};
+            repair_not_needed(&keeper->saves, &keeper->watch->context, REPAIR_SET_ASIDE);
             return true;
+        }
         on_files_kept(keeper, -EIO);
+        if (!repair_try(&keeper->saves, &keeper->watch->context, REPAIR_SET_ASIDE))
+            return false;
     }
     if (commands_send(keeper->watch->commands, nullptr, nullptr, COMMAND("BGSAVE")) == 0) {
         keeper->saved_epoch = epoch;

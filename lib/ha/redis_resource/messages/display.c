@@ -97,6 +97,7 @@ static const struct field server_fields[] = {
     SPARSE("gate-wait", gate_wait_ms),
     SPARSE("loss", loss.percent),
     SPARSE("loss-at", loss.suspect),
+    SPARSE("repairs", failing_repairs),
     {},
 };
 

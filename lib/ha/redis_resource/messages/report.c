@@ -135,6 +135,7 @@ static const struct field node_fields[] = {
     FIELD("last-copy", struct report_node, is_last_copy),
     FIELD("set-aside", struct report_node, set_aside_epoch),
     FIELD("damaged", struct report_node, damaged),
+    FIELD("repairs", struct report_node, failing_repairs, .omits_zero = true),
     FIELD("load-done", struct report_node, progress.done),
     FIELD("load-total", struct report_node, progress.total),
     {},
