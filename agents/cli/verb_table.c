@@ -540,6 +540,23 @@ const struct verb verb_table[] = {
         .example = "redis-ha append-config 'maxmemory 4gb'",
     },
     {
+        .name = "prepare-reload",
+        .run = cli_prepare_reload,
+        .operand = "RESOURCE",
+        .needs_ring = true,
+        .summary = "Keep a changed parameter from causing a restart",
+        .description =
+            "Run this before you change a reloadable parameter of a Redis, Sentinel or HAProxy "
+            "resource. After a cleanup or a refresh, Pacemaker would restart that resource instead "
+            "of reloading it, which closes connections or moves the primary. Without RESOURCE, all "
+            "of them are prepared.\n"
+            "Where it is necessary, the monitor returns one degraded result, which `crm_mon` lists "
+            "as `[no-fault]` until the parameter changes. This takes a few seconds, and requires "
+            "root.",
+        .exit_codes = {"The resource will be reloaded.", "It may be restarted."},
+        .example = "redis-ha prepare-reload haproxy",
+    },
+    {
         .name = "node-info",
         .run = cli_node_info,
         .summary = "Describe the files of this node as JSON",

@@ -184,6 +184,7 @@ static void read_context(struct ocf_context *context, const struct ocf_agent *ag
                               /* The legacy role name. */
                               str_eq(env("OCF_RESKEY_CRM_meta_role"), "Slave");
     context->check_level = (int)env_number("OCF_CHECK_LEVEL", 0, INT_MAX, 0);
+    context->started_ms = clock_ms();
     context->deadline = deadline_in(timeout - margin_ms(timeout));
 }
 
@@ -335,7 +336,9 @@ static enum ocf_exit run_action(const struct ocf_agent *agent, const struct ocf_
     if (code == OCF_ERR_GENERIC && str_eq(context->action, "start"))
         blame_failing_storage(context);
     if (problem && is_recurring_monitor)
-        return report_degraded(problem, code);
+        code = report_degraded(problem, code);
+    if (agent->finish_monitor && is_recurring_monitor)
+        return agent->finish_monitor(context, code);
     return code;
 }
 

@@ -63,6 +63,7 @@ struct ocf_context {
     int check_level;     /* OCF_CHECK_LEVEL, or 0 if unset. */
     bool params_valid;   /* If false, invalid values were replaced by their defaults. */
     bool identity_params_valid; /* All parameters that identify the server are valid. */
+    int64_t started_ms;         /* The clock_ms() at which the action began. */
     struct deadline deadline;   /* Action timeout minus a margin for reporting the result. */
     /* /run/redis-ha/<agent>/<instance>, created by ocf_main() with mode 0700. */
     const char *run_dir;
@@ -103,6 +104,8 @@ struct ocf_agent {
      * hidden actions man and markdown.
      */
     const struct ocf_action *actions;
+    /* If set, this gets the result of every recurring monitor, and returns the one to report. */
+    enum ocf_exit (*finish_monitor)(const struct ocf_context *context, enum ocf_exit result);
 };
 
 /*

@@ -185,25 +185,60 @@ int cib_last_failure(const char *node, const char *resource, struct deadline dea
     return rc;
 }
 
-int cib_delete_canceled_monitor(const char *node, const char *resource, int64_t interval_ms,
-                                struct deadline deadline)
+/* Takes a resource twice. It selects a last failure that no action has followed. */
+#define CURRENT_FAILURE                                                                            \
+    "lrm_rsc_op[@id='%s_last_failure_0'][not(@call-id < ../lrm_rsc_op[@id='%s_last_0']/@call-id)]"
+#define RUNNING_PROBE                                                                              \
+    CURRENT_FAILURE "[@operation='monitor' and @interval=0][@rc-code=0 or @rc-code=8]"
+
+static int has_history_entry(const char *path, struct deadline deadline, bool *exists)
+{
+    cleanup_strlist struct strlist ids = {};
+    int rc = cib_values(path, "//lrm_rsc_op/@id", deadline, &ids);
+
+    if (!rc)
+        *exists = ids.count;
+    return rc;
+}
+
+int cib_is_monitor_lost(const char *node, const char *resource, int64_t interval_ms,
+                        struct deadline deadline, bool *is_lost)
 {
     /* If the first result was degraded, a pending entry (status -1) outlives the cancellation. */
     cleanup_free char *path =
-        xasprintf("//node_state[@uname='%s']//lrm_rsc_op[@id='%s_last_failure_0']"
+        xasprintf("//node_state[@uname='%s']//" CURRENT_FAILURE
                   "[@rc-code=190 or @rc-code=191][@interval=%" PRId64 "]"
-                  "[not(@operation_key = ../lrm_rsc_op[@op-status!=-1]/@id)]"
-                  "[not(@call-id < ../lrm_rsc_op[@id='%s_last_0']/@call-id)]",
-                  node, resource, interval_ms, resource);
-    const char *const argv[] = {"cibadmin", "--delete", "--xpath", path, nullptr};
-    cleanup_strlist struct strlist ids = {};
-    cleanup_free char *output = nullptr;
-    /* A query is answered locally, whereas a deletion has to wait for Corosync. */
-    int rc = cib_values(path, "//lrm_rsc_op/@id", deadline, &ids);
+                  "[not(@operation_key = ../lrm_rsc_op[@op-status!=-1]/@id)]",
+                  node, resource, resource, interval_ms);
 
-    if (rc)
-        return rc;
-    return ids.count ? run_tool(argv, deadline, &output) : -ENODATA;
+    return has_history_entry(path, deadline, is_lost);
+}
+
+int cib_find_probes(const char *resource, struct deadline deadline, struct strlist *nodes,
+                    struct strlist *calls)
+{
+    cleanup_free char *path = xasprintf("//node_state[.//" RUNNING_PROBE "]", resource, resource);
+    cleanup_free char *attributes =
+        xasprintf("//node_state/@uname | //" RUNNING_PROBE "/@call-id", resource, resource);
+    cleanup_strlist struct strlist values = {};
+    int rc = cib_values(path, attributes, deadline, &values);
+
+    if (values.count % 2)
+        return tool_reject_output("cibadmin");
+    for (size_t i = 0; i < values.count; i++)
+        strlist_append(i % 2 ? calls : nodes, values.item[i], nullptr);
+    return rc;
+}
+
+int cib_is_probe_marked(const char *node, const char *resource, const char *mark,
+                        struct deadline deadline, bool *is_marked)
+{
+    cleanup_free char *path = xasprintf(
+        "/cib/status/node_state[@uname='%s']//" RUNNING_PROBE
+        "[@call-id = /cib/configuration/nodes/node[@uname='%s']//nvpair[@name='%s']/@value]",
+        node, resource, resource, node, mark);
+
+    return has_history_entry(path, deadline, is_marked);
 }
 
 /* ---- Fencing ---- */

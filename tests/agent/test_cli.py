@@ -53,6 +53,7 @@ def options_by_verb():
         "metrics",
         "setup",
         "append-config",
+        "prepare-reload",
     } <= set(verbs)
     return {verb: re.findall(r"^  (?:-h, )?(--[a-z-]+)", output_of(verb, "--help"), re.M) for verb in verbs}
 

@@ -5,6 +5,7 @@
  */
 #include "agents/cli/facts/private.h"
 
+#include "lib/ha/resource/last_failure.h"
 #include "lib/ocf/ocf.h"
 #include <string.h>
 #include <time.h>
@@ -233,12 +234,14 @@ struct facts_failure failed_actions_current(const struct cluster_status *cluster
                                             const char *resource, const char *node)
 {
     int interval_ms = degraded_interval_ms(cluster, resource, node);
-    struct facts_failure current = {.is_degraded = interval_ms > 0,
-                                    .interval_s = (interval_ms + 999) / 1000};
+    const char *reason = monitor_reason(actions, resource, node, interval_ms);
+    struct facts_failure current = {
+        .is_degraded = interval_ms > 0 && !str_starts(reason, LAST_FAILURE_TAG),
+        .interval_s = (interval_ms + 999) / 1000};
     const struct failed_action *failure = find_unresolved(cluster, actions, resource, node);
 
     if (current.is_degraded) {
-        COPY_TEXT(current.reason, monitor_reason(actions, resource, node, interval_ms));
+        COPY_TEXT(current.reason, reason);
     } else if (lacks_agent(cluster, resource, node)) {
         COPY_TEXT(current.reason, "the package redis-ha-agents is not installed");
         current.is_not_installed = true;

@@ -47,6 +47,7 @@ int cli_setup(const struct cli_args *args);
 int cli_password(const struct cli_args *args);
 int cli_node_info(const struct cli_args *args);
 int cli_append_config(const struct cli_args *args);
+int cli_prepare_reload(const struct cli_args *args);
 
 /* ---- Parts of one verb that other verbs use ---- */
 

@@ -15,7 +15,7 @@
 #include "lib/base/log.h"
 #include "lib/ha/findings/findings.h"
 #include "lib/ha/resource/helper.h"
-#include "lib/ha/resource/lost_monitor.h"
+#include "lib/ha/resource/last_failure.h"
 #include "lib/ha/routing/haproxy_diagnostics.h"
 #include "lib/ha/routing/relay.h"
 #include "lib/pacemaker/cib.h"
@@ -338,7 +338,6 @@ static enum ocf_exit haproxy_monitor(const struct ocf_context *context, const vo
     enum proc_state state;
     bool may_reconfigure = !context->is_probe && context->params_valid;
 
-    lost_monitor_recover(context);
     haproxy_server_open(&server, context, params);
     state = helper_find_server(context, RESTART_MS, &server.process);
     if (state == PROC_GONE) {
@@ -503,6 +502,7 @@ static const struct ocf_agent haproxy_agent = {
     .params = haproxy_param_table,
     .params_size = sizeof(struct haproxy_params),
     .actions = haproxy_actions,
+    .finish_monitor = last_failure_correct,
 };
 
 int main(int argc, char **argv)

@@ -14,7 +14,7 @@
 #include "lib/ha/redis_resource/settings/action_state.h"
 #include "lib/ha/redis_resource/settings/loader.h"
 #include "lib/ha/redis_resource/settings/state_files.h"
-#include "lib/ha/resource/lost_monitor.h"
+#include "lib/ha/resource/last_failure.h"
 #include "lib/ha/resource/process.h"
 #include <string.h>
 #include <time.h>
@@ -223,7 +223,6 @@ static enum ocf_exit redis_monitor(const struct ocf_context *context, const void
     cleanup_redis_view struct redis_view view = {};
     enum ocf_exit rc;
 
-    lost_monitor_recover(context);
     redis_server_open(&server, context, params);
     probe_server(&server, server.response_timeout_ms, &view);
     if (view.has_process && is_identified(&server) && !redis_has_saved_endpoint(&server)) {
@@ -328,6 +327,7 @@ static const struct ocf_agent redis_agent = {
     .params = redis_param_table,
     .params_size = sizeof(struct redis_params),
     .actions = redis_actions,
+    .finish_monitor = last_failure_correct,
 };
 
 int main(int argc, char **argv)

@@ -11,7 +11,7 @@
 #include "lib/corosync/nodes.h"
 #include "lib/ha/redis_resource/settings/tls_copies.h"
 #include "lib/ha/resource/helper.h"
-#include "lib/ha/resource/lost_monitor.h"
+#include "lib/ha/resource/last_failure.h"
 #include "lib/ha/resource/product.h"
 #include "lib/redis/tls_check.h"
 #include <errno.h>
@@ -309,7 +309,6 @@ static enum ocf_exit sentinel_monitor(const struct ocf_context *context, const v
     enum proc_state state;
     enum ocf_exit rc;
 
-    lost_monitor_recover(context);
     sentinel_server_open(&server, context, params);
     state = server_recorded(context, &server.process);
     if (state == PROC_GONE)
@@ -389,6 +388,7 @@ static const struct ocf_agent sentinel_agent = {
     .params = sentinel_param_table,
     .params_size = sizeof(struct sentinel_params),
     .actions = sentinel_actions,
+    .finish_monitor = last_failure_correct,
 };
 
 int main(int argc, char **argv)

@@ -3,7 +3,7 @@ lib_librha_a_SOURCES += \
 	%D%/address.c %D%/address.h \
 	%D%/helper.c %D%/helper.h \
 	%D%/helper_main.c \
-	%D%/lost_monitor.c %D%/lost_monitor.h \
+	%D%/last_failure.c %D%/last_failure.h \
 	%D%/process.c %D%/process.h \
 	%D%/product.c %D%/product.h \
 	%D%/repair.c %D%/repair.h \

@@ -14,7 +14,7 @@ from xml.etree import ElementTree
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-from documents import commands, inline_command  # noqa: E402 - the path must be known first
+from documents import inline_command  # noqa: E402 - the path must be known first
 from lab import LabError  # noqa: E402
 from observer import Observer, Visits  # noqa: E402
 from observer.resp import fields  # noqa: E402
@@ -24,6 +24,8 @@ from cluster.helpers.example import READS, REDIS, SENTINEL, SENTINEL_LOG, WRITES
 from cluster.helpers.users import ADMIN, admin_password  # noqa: E402
 
 CLONES = ("redis-clone", "sentinel-clone", "haproxy-clone")
+NO_FAULT = "[no-fault]"  # Such a result only replaces an entry of Pacemaker's history.
+PACEMAKER_LOG = "/var/log/pacemaker/pacemaker.log"
 VRRP_CLONE = "floating-ip-clone"
 SERVERS = ("redis-server", "redis-sentinel", "haproxy")
 HAPROXY_CFG = "/etc/haproxy/haproxy.cfg"
@@ -165,7 +167,7 @@ class Cluster:
         failed = [
             (f.get("node"), f.get("op_key"), f.get("exitcode"), f.get("exitreason"))
             for f in self.crm_mon().iterfind("failures/failure")
-            if not (expected and expected in f.get("exitreason", ""))
+            if not (expected and expected in f.get("exitreason", "")) and not f.get("exitreason").startswith(NO_FAULT)
         ]
         return [f for f in failed if deep_monitors or not (f[2] in DEGRADED and NO_PRIMARY_OR_QUORUM.match(f[3] or ""))]
 
@@ -231,6 +233,10 @@ class Cluster:
     def log_lines_by_node(self, path, *texts):
         """Returns {node: log_lines()} for all running nodes."""
         return {node.name: self.log_lines(node.name, path, *texts) for node in self.lab.nodes_on()}
+
+    def dc_elections(self):
+        """Returns how often a controller has entered an election since the cluster was deployed."""
+        return sum(map(len, self.log_lines_by_node(PACEMAKER_LOG, "-> S_ELECTION").values()))
 
     def via_vip(self, *args, port=None):
         return self._cli(self.example.vip, port or self.writes_port, args)
@@ -461,14 +467,8 @@ class Cluster:
         self.clear_probe_history()
 
     def clear_probe_history(self):
-        """Clears the probe history, so that the next parameter change causes a reload and no
-        restart.
-
-        A node reports its probes to Pacemaker again whenever it rejoins.
-        """
-        self.lab.nodes_on()[0].run(
-            "\n".join(commands("docs/how-to/haproxy.md", "Reload the configuration")), check=False
-        )
+        """Makes the next parameter change cause a reload and no restart. That fails in maintenance mode."""
+        self.lab.nodes_on()[0].run(["redis-ha", "prepare-reload"], check=False, timeout=90)
 
     @contextmanager
     def maintenance(self):

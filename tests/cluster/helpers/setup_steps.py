@@ -10,7 +10,7 @@ from cluster.helpers.pcs_scripts import apply_script
 DOCUMENTED_VIP, DOCUMENTED_READ_ONLY_VIP = "192.0.2.10/24", "192.0.2.20/24"  # As in the documentation
 SETUP_DIR, SSH = "/tmp/setup", "/tmp/by-ssh"
 STEP_COMMAND = re.compile(
-    r"^\d\. .*: ((?:sh|crm|crm_resource|cibadmin|firewall-cmd|rm) .*)$", re.M
+    r"^\d+\. .*: ((?:sh|crm|crm_resource|redis-ha prepare-reload|firewall-cmd|rm) .*)$", re.M
 )  # The command at the end of a step.
 TIMEOUT = 300.0
 

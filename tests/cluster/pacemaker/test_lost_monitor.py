@@ -42,7 +42,7 @@ def test_monitors_with_a_degraded_result_run_again_after_maintenance(cluster, be
     name = min(cluster.replicas())
     node = cluster.node(name)
     cluster.settle()
-    processes = cluster.server_processes()
+    processes, elections = cluster.server_processes(), cluster.dc_elections()
     with canceled_monitors(cluster, name) if begins_in_maintenance else nullcontext():
         node.run(f"chmod u-w /var/lib/redis; cp -p {HAPROXY_CFG} /tmp/haproxy.cfg; echo '# Changed' >>{HAPROXY_CFG}")
         cluster.redis(name, "BGSAVE", "SCHEDULE")
@@ -52,6 +52,9 @@ def test_monitors_with_a_degraded_result_run_again_after_maintenance(cluster, be
         node.run(f"chmod u+w /var/lib/redis; cp -p /tmp/haproxy.cfg {HAPROXY_CFG}")
         cluster.redis(name, "SAVE")
 
-    wait_monitors(cluster, name, 2)
+    try:
+        wait_monitors(cluster, name, 2)
+    finally:
+        assert cluster.dc_elections() == elections
     wait_for_status(cluster, name, "OK Clients can write.")
     assert cluster.server_processes() == processes

@@ -533,6 +533,25 @@ static void add_fast_failover(const struct plan *plan, struct strlist *variables
         template_add(variables, "waits_for_fencing", shell_quoted(plan->waits_for_fencing[i]));
 }
 
+void plan_list_reloaded(const struct plan *plan, struct strlist *ids)
+{
+    if (plan->has.redis && (plan_sets_node_down_after(plan) || plan_sets_synchronous(plan)))
+        strlist_append(ids, shell_quoted(plan->redis.primitive), nullptr);
+    if (plan->has.sentinel && plan_sets_sentinel_down_after(plan))
+        strlist_append(ids, shell_quoted(plan->sentinel.primitive), nullptr);
+    if (plan_extends_haproxy(plan))
+        strlist_append(ids, shell_quoted(plan->haproxy.primitive), nullptr);
+}
+
+static void add_reloaded(const struct plan *plan, struct strlist *variables)
+{
+    cleanup_strlist struct strlist ids = {};
+
+    plan_list_reloaded(plan, &ids);
+    for (size_t i = 0; i < ids.count; i++)
+        template_add(variables, "reloaded", ids.item[i]);
+}
+
 static void add_synchronous(const struct plan *plan, struct strlist *variables)
 {
     bool is_set = plan_sets_synchronous(plan);
@@ -610,6 +629,7 @@ const char *plan_render(const struct plan *plan, const char *template,
     add_coexistence(plan, &variables);
     add_fast_failover(plan, &variables);
     add_synchronous(plan, &variables);
+    add_reloaded(plan, &variables);
     add_fence_race(plan, &variables);
     add_tls(plan, &variables);
     if (passwords)

@@ -215,4 +215,7 @@ struct plan_passwords {
 const char *plan_render(const struct plan *plan, const char *template,
                         const struct plan_passwords *passwords, FILE *out);
 
+/* Appends the shell-quoted IDs of the existing resources whose parameters the plan changes. */
+void plan_list_reloaded(const struct plan *plan, struct strlist *ids);
+
 #endif

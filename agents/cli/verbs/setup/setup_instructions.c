@@ -47,19 +47,14 @@ static void print_crmsh_requires(const struct plan *plan, int *step)
                                      shell_quoted(plan->waits_for_fencing[i])));
 }
 
-/*
- * Pacemaker restarts a resource instead of reloading it while the result of a probe that
- * found it running is on record.
- */
-static void print_probe_step(const char *service, const char *id, int *step)
+/* The script for pcs has these commands itself. */
+static void print_reload_steps(const struct plan *plan, int *step)
 {
-    print_step(
-        step,
-        text_format("So that Pacemaker does not restart %s, run on one node: cibadmin "
-                    "--delete-all --force --xpath "
-                    "\"//lrm_rsc_op[@id='%s_last_failure_0'][@operation='monitor'][@interval='0']"
-                    "[@rc-code='0' or @rc-code='8']\"",
-                    service, id));
+    cleanup_strlist struct strlist ids = {};
+
+    plan_list_reloaded(plan, &ids);
+    for (size_t i = 0; i < ids.count; i++)
+        print_step(step, text_format("On one node, run: redis-ha prepare-reload %s", ids.item[i]));
 }
 
 static void print_parameter_step(const char *resource, const char *name, const char *value,
@@ -76,10 +71,8 @@ static void print_load_steps(const struct plan *plan, const char *file, int *ste
     bool updates_timeout = plan->has.redis && plan_sets_node_down_after(plan);
     bool updates_mode = plan->has.redis && plan_sets_synchronous(plan);
 
-    if (updates_timeout || updates_mode)
-        print_probe_step("Redis", redis, step);
-    if (plan_extends_haproxy(plan))
-        print_probe_step("HAProxy", plan->haproxy.primitive, step);
+    if (plan->uses_crmsh)
+        print_reload_steps(plan, step);
     print_step(step, text_format("On one node, run: %s %s", command, file));
     if (!plan->uses_crmsh)
         return;

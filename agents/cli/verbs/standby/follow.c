@@ -368,6 +368,7 @@ static int run_follow(struct follow *run, const struct cli_args *args)
     rc = test_upstream(run);
     if (rc)
         return rc;
+    site_prepare_reload(&run->site);
     return run->site.tested.state == UPSTREAM_OWN_STANDBY ? hand_over(run) : replace_dataset(run);
 }
 

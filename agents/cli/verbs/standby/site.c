@@ -8,6 +8,7 @@
 #include "agents/cli/facts/facts.h"
 #include "agents/cli/rules/rules.h"
 #include "agents/cli/verbs/safeguards/maintenance_lock.h"
+#include "agents/cli/verbs/safeguards/prepare_reload.h"
 #include "lib/base/fd.h"
 #include "lib/ha/redis_resource/settings/loader.h"
 #include "lib/pacemaker/cib.h"
@@ -23,6 +24,7 @@ constexpr int RETEST_MS = 1000; /* A node ignores a request while it runs an ear
 constexpr int APPROACH_MS = 15000;
 constexpr int CLOSE_MS = 700;
 constexpr int PAUSE_MS = 3000;
+constexpr int PREPARE_MS = 15000;
 constexpr int REPLY_MS = 3000;
 
 static int check_cluster(const struct gathered *gathered)
@@ -154,6 +156,15 @@ int site_check_memory(const struct site *site)
 int site_confirm(const struct site *site, const char *word)
 {
     return site->is_confirmed ? CLI_DONE : cli_confirm(word);
+}
+
+void site_prepare_reload(const struct site *site)
+{
+    const char *problem =
+        prepare_reload((const char *const[]){site->resource, nullptr}, deadline_in(PREPARE_MS));
+
+    if (problem)
+        fprintf(stderr, "Warning: Pacemaker may restart the servers, because %s.\n", problem);
 }
 
 const char *site_set_parameter(const struct site *site, const char *name, const char *value)

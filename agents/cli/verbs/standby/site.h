@@ -43,6 +43,8 @@ int site_check_memory(const struct site *site);
 /* Asks the operator to type `word`, unless --yes was given. Returns an exit code. */
 int site_confirm(const struct site *site, const char *word);
 
+/* Keeps the change of a parameter from restarting the servers. This may take a few seconds. */
+void site_prepare_reload(const struct site *site);
 /* Sets a parameter, or deletes it if `value` is NULL. Returns NULL or the problem. */
 const char *site_set_parameter(const struct site *site, const char *name, const char *value);
 

@@ -391,6 +391,7 @@ int cli_take_over(const struct cli_args *args)
         return refuse_unchanged("this cluster is not a standby");
     if (site.upstream && check_users(&site, is_forced))
         return CLI_NOT_DONE;
+    site_prepare_reload(&site);
     if (is_forced && !*site.report.primary)
         rc = confirm_loss(&site);
     else if (!is_forced && site.upstream)

@@ -77,12 +77,8 @@
       changed_when: ansible_check_mode
       when: ansible_check_mode or ansible_diff_mode
 
-    # While a probe that found Redis running is on record, a new parameter would restart it.
     - name: Run the commands
       ansible.builtin.shell:
-        cmd: |
-          probe="[@operation='monitor'][@interval='0'][@rc-code='0' or @rc-code='8']"
-          cibadmin --delete-all --force --xpath "//lrm_rsc_op[@id='{{ redis_ha_resource }}_last_failure_0']$probe"
-          {{ redis_ha_setup.stdout }}
+        cmd: "{{ redis_ha_setup.stdout }}"
         executable: /bin/sh
       changed_when: true

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Keeps Pacemaker from restarting a resource when a reloadable parameter changes.
+ */
+#ifndef RHA_CLI_VERBS_SAFEGUARDS_PREPARE_RELOAD_H
+#define RHA_CLI_VERBS_SAFEGUARDS_PREPARE_RELOAD_H
+
+#include "lib/base/clock.h"
+
+/*
+ * Prepares the primitives with these IDs, a list that ends with NULL. Returns NULL once the CIB
+ * shows that none would be restarted. Otherwise it returns the reason, which need not be freed.
+ */
+const char *prepare_reload(const char *const *resources, struct deadline deadline);
+
+#endif
