@@ -309,6 +309,16 @@ static void sync_cluster_context(struct ocf_context *context, char **node)
         (void)file_write_atomic(path, current, 0600);
 }
 
+/*
+ * OCF 1.1 lets a tool validate parameters on any machine. Without a level, as pcs and operators run
+ * it on a node, the host is checked too.
+ */
+static bool validates_only_params(const struct ocf_context *context)
+{
+    return str_eq(context->action, "validate-all") && env("OCF_CHECK_LEVEL") &&
+           context->check_level < OCF_CHECK_LEVEL_DEEP;
+}
+
 static enum ocf_exit run_action(const struct ocf_agent *agent, const struct ocf_action *action,
                                 struct ocf_context *context)
 {
@@ -330,6 +340,8 @@ static enum ocf_exit run_action(const struct ocf_agent *agent, const struct ocf_
     if (problem && str_eq(context->action, "reload-agent"))
         return ocf_fail(OCF_SUCCESS, "not reloaded, previous settings remain: %s", problem);
     code = prepare_action(context, action->needs_valid_params && !context->is_probe, problem);
+    if (!code && validates_only_params(context))
+        return agent->check_params ? agent->check_params(params) : OCF_SUCCESS;
     sync_cluster_context(context, &node);
     if (!code)
         code = action->run(context, params);

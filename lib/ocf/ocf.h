@@ -104,6 +104,11 @@ struct ocf_agent {
      * hidden actions man and markdown.
      */
     const struct ocf_action *actions;
+    /*
+     * If set, this checks what the table of parameters cannot express, without looking at the host.
+     * With an OCF_CHECK_LEVEL below 10, validate-all calls it in place of the action's `run`.
+     */
+    enum ocf_exit (*check_params)(const void *params);
     /* If set, this gets the result of every recurring monitor, and returns the one to report. */
     enum ocf_exit (*finish_monitor)(const struct ocf_context *context, enum ocf_exit result);
 };

@@ -53,8 +53,10 @@ static void stop_feed(const struct sentinel_server *server)
 
 /* ---- validate-all ---- */
 
-static enum ocf_exit validate_strings(const struct sentinel_params *params)
+static enum ocf_exit validate_strings(const void *values)
 {
+    const struct sentinel_params *params = values;
+
     if (params->master_name[strspn(params->master_name, NAME_CHARS)] != '\0')
         return ocf_fail(OCF_ERR_CONFIGURED,
                         "master_name: \"%s\"; expected letters, digits and .-_ only",
@@ -388,6 +390,7 @@ static const struct ocf_agent sentinel_agent = {
     .params = sentinel_param_table,
     .params_size = sizeof(struct sentinel_params),
     .actions = sentinel_actions,
+    .check_params = validate_strings,
     .finish_monitor = last_failure_correct,
 };
 

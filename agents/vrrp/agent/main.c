@@ -22,15 +22,25 @@ constexpr int ATTRIBUTE_MS = 2000;
 constexpr int PRIORITY_MAX = 250;
 constexpr int PRIORITY_RANGE = 240;
 
-static enum ocf_exit resolve(const struct ocf_context *context, const struct vrrp_params *params,
-                             struct keepalived *keepalived)
+static enum ocf_exit check_params(const void *values)
 {
-    enum ocf_exit outcome;
+    const struct vrrp_params *params = values;
+    struct router router;
 
-    *keepalived = (struct keepalived){.context = context, .binary = keepalived_binary(params)};
     if (params->haproxy && strpbrk(params->haproxy, "/*?[\\ "))
         return ocf_fail(OCF_ERR_CONFIGURED, "haproxy: \"%s\" is invalid; expected a resource ID",
                         params->haproxy);
+    return router_parse(params, &router);
+}
+
+static enum ocf_exit resolve(const struct ocf_context *context, const struct vrrp_params *params,
+                             struct keepalived *keepalived)
+{
+    enum ocf_exit outcome = check_params(params);
+
+    *keepalived = (struct keepalived){.context = context, .binary = keepalived_binary(params)};
+    if (outcome)
+        return outcome;
     outcome = router_resolve(params, &keepalived->router);
     if (outcome)
         return outcome;
@@ -210,6 +220,7 @@ static const struct ocf_agent vrrp_agent = {
     .params = vrrp_param_table,
     .params_size = sizeof(struct vrrp_params),
     .actions = vrrp_actions,
+    .check_params = check_params,
 };
 
 int main(int argc, char **argv)

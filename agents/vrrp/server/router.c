@@ -128,7 +128,7 @@ static enum ocf_exit resolve_interface(const char *nic, const uint8_t *ip, struc
     return OCF_SUCCESS;
 }
 
-enum ocf_exit router_resolve(const struct vrrp_params *params, struct router *router)
+enum ocf_exit router_parse(const struct vrrp_params *params, struct router *router)
 {
     const char *text = params->ip ? params->ip : "";
     uint8_t ip[sizeof(struct in6_addr)];
@@ -149,6 +149,17 @@ enum ocf_exit router_resolve(const struct vrrp_params *params, struct router *ro
                             "cidr_netmask: \"%s\" is invalid; expected a prefix length such as 24",
                             params->cidr_netmask);
     }
+    return OCF_SUCCESS;
+}
+
+enum ocf_exit router_resolve(const struct vrrp_params *params, struct router *router)
+{
+    enum ocf_exit outcome = router_parse(params, router);
+    uint8_t ip[sizeof(struct in6_addr)];
+
+    if (outcome)
+        return outcome;
+    (void)inet_pton(router->family, router->ip, ip);
     return resolve_interface(params->nic, ip, router);
 }
 

@@ -28,6 +28,8 @@ struct router {
     int priority;
 };
 
+/* Fills in what follows from the parameters alone. On failure it sets the exit reason. */
+enum ocf_exit router_parse(const struct vrrp_params *params, struct router *router);
 /* Fills in everything but the priority. On failure it sets the exit reason. */
 enum ocf_exit router_resolve(const struct vrrp_params *params, struct router *router);
 
