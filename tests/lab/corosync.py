@@ -9,6 +9,7 @@ shortens two delays, and leaves all other properties at their defaults:
   for the result of a monitor that it has cancelled, and does nothing else meanwhile.
 """
 
+import hashlib
 import subprocess
 from xml.etree import ElementTree
 
@@ -20,8 +21,8 @@ CONF = """totem {{
     version: 2
     cluster_name: {name}
     transport: {transport}
-    crypto_cipher: none
-    crypto_hash: none
+    crypto_cipher: {cipher}
+    crypto_hash: {hash}
     token: {token}
     token_coefficient: 0
     seqno_unchanged_const: 5
@@ -59,9 +60,26 @@ def conf(config):
         )
         for i, (name, address) in enumerate(config["nodes"].items(), 1)
     )
+    is_encrypted = config["transport"] == "knet"  # The others cannot be.
     return CONF.format(
-        name=config["name"], quorum=quorum, nodes=nodes, token=config["token_ms"], transport=config["transport"]
+        name=config["name"],
+        quorum=quorum,
+        nodes=nodes,
+        token=config["token_ms"],
+        transport=config["transport"],
+        cipher="aes256" if is_encrypted else "none",
+        hash="sha256" if is_encrypted else "none",
     )
+
+
+def authkey(config):
+    """Returns the key of the lab's nodes. It need not be secret, but Corosync 3.2 does not start without one."""
+    return hashlib.shake_256(config["name"].encode()).digest(256)
+
+
+def has_udpu():
+    """Returns false for the default build of Corosync 3.2 and later."""
+    return "without_udpu" not in subprocess.run(["corosync", "-v"], capture_output=True, text=True, timeout=10).stdout
 
 
 def seconds_to_notice_loss(config):

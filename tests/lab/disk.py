@@ -161,6 +161,8 @@ def _personalise(root, config, name):
     conf = root / "etc/corosync/corosync.conf"
     conf.parent.mkdir(exist_ok=True)
     conf.write_text(corosync.conf(config))
+    conf.with_name("authkey").write_bytes(corosync.authkey(config))
+    conf.with_name("authkey").chmod(0o400)
     if not config["bare"]:
         cib = root / "var/lib/pacemaker/cib/cib.xml"
         cib.write_text(corosync.first_cib())

@@ -18,6 +18,7 @@ from waits import PATIENCE, until
 
 from . import kernel, state, systemd
 from .api import Lab
+from .corosync import has_udpu
 from .errors import LabError
 
 PROGRAM = Path(__file__).with_name("lab")
@@ -328,6 +329,7 @@ def test_nodes_with_systemd_are_fenced_and_erased_and_leave_the_host_alone():
     assert host_settings() == before
 
 
+@pytest.mark.skipif(not has_udpu(), reason="this build of Corosync has no udpu")
 def test_token_transport_and_dc():
     with Lab(nodes=2, name=f"{RUN}-udpu", patience=PATIENCE, token=3, transport="udpu") as lab:
         n1 = lab.node("n1")

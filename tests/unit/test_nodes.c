@@ -30,8 +30,9 @@ static const char config[] = "totem {\n"
                              "    version: 2\n"
                              "    cluster_name: test\n"
                              "    transport: knet\n"
-                             "    crypto_cipher: none\n"
-                             "    crypto_hash: none\n"
+                             "    crypto_cipher: aes256\n"
+                             "    crypto_hash: sha256\n"
+                             "    keyfile: /run/authkey\n"
                              "    ip_version: ipv4\n"
                              "}\n"
                              "nodelist {\n"
@@ -78,7 +79,7 @@ static bool enter_namespaces(void)
     for (size_t i = 0; i < ARRAY_SIZE(directories); i++)
         if (mount("test", directories[i], "tmpfs", 0, nullptr))
             return false;
-    return loopback_up();
+    return loopback_up() && file_write_bytes("/run/authkey", (char[256]){1}, 256, 0400) == 0;
 }
 
 static int set_up(void **state)

@@ -26,6 +26,7 @@ from cluster.helpers.heartbeats import (
     wait_ready,
 )
 from cluster.helpers.setup_cluster import cluster_from_setup
+from lab.corosync import has_udpu
 
 TOKEN = 10
 
@@ -54,6 +55,8 @@ while (now := time.monotonic()) < end:
 
 @pytest.fixture(scope="module", params=["knet", "udpu"])
 def slow(pytestconfig, request):
+    if request.param == "udpu" and not has_udpu():
+        pytest.skip("this build of Corosync has no udpu")
     with cluster_from_setup(pytestconfig, "beat", token=TOKEN, transport=request.param) as cluster:
         yield cluster
 
