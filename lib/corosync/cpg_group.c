@@ -6,13 +6,30 @@
  * Sending can still block: libqb writes one byte per message to a socket, and spins in
  * qb_ipcc_sendv() while that is full. With a stopped Corosync this happens after a few hundred
  * messages. CPG_GROUP_WINDOW stays well below that.
+ *
+ * An overloaded Corosync drops messages that libcpg has accepted, and only counts that in its
+ * statistics. If ours stay outstanding, a marker therefore follows them. Delivery is in order, so
+ * whatever has not come back before the marker was dropped.
  */
 #include "lib/corosync/cpg_group.h"
 
+#include "lib/base/log.h"
 #include "lib/base/memory.h"
 #include "lib/corosync/private.h"
 #include <corosync/cpg.h>
+#include <inttypes.h>
 #include <pthread.h>
+#include <string.h>
+#include <sys/param.h>
+
+constexpr int MARKER_MS = 2000;
+
+/* Receivers of any release ignore this, because no other message begins in that way. */
+#define MARKER_PREFIX "\0marker"
+struct marker {
+    char prefix[sizeof(MARKER_PREFIX)];
+    uint64_t sent;
+};
 #include <unistd.h>
 
 struct cpg_group {
@@ -22,7 +39,9 @@ struct cpg_group {
     struct cpg_group_events events;
     void *data;
     struct cpg_group_member self;
-    size_t in_flight;
+    uint64_t sent, settled; /* Our messages, and those of them that were delivered or dropped. */
+    struct loop_timer *marker_timer; /* It runs while the two differ. */
+    int64_t marker_ms;               /* Its interval. */
 };
 
 static struct cpg_group *group_from_handle(cpg_handle_t handle)
@@ -37,14 +56,73 @@ static bool is_self(const struct cpg_group *group, struct cpg_group_member membe
     return member.node == group->self.node && member.pid == group->self.pid;
 }
 
+/* ---- Dropped messages ---- */
+
+static cs_error_t multicast(const struct cpg_group *group, const void *bytes, size_t length)
+{
+    struct iovec part = {.iov_base = (void *)bytes, .iov_len = length};
+
+    /* A broken connection is also detected when reading, and is reported from there. */
+    return cpg_mcast_joined(group->handle, CPG_TYPE_AGREED, &part, 1);
+}
+
+static void await_delivery(struct cpg_group *group)
+{
+    group->marker_ms = MARKER_MS;
+    loop_timer_start(group->marker_timer, MARKER_MS);
+}
+
+/* The interval doubles, so that markers cannot fill the socket of a stopped Corosync. */
+static void send_marker(void *data)
+{
+    struct cpg_group *group = data;
+    const struct marker marker = {MARKER_PREFIX, group->sent};
+
+    if (!reconnector_is_open(group->reconnector))
+        return;
+    if (multicast(group, &marker, sizeof(marker)) == CS_OK)
+        group->marker_ms *= 2;
+    loop_timer_start(group->marker_timer, group->marker_ms);
+}
+
+static void settle(struct cpg_group *group, uint64_t count)
+{
+    group->settled = MIN(count, group->sent);
+    if (group->settled == group->sent)
+        loop_timer_stop(group->marker_timer);
+}
+
+static void on_own_marker(struct cpg_group *group, const void *bytes)
+{
+    struct marker marker;
+    uint64_t settled = group->settled;
+
+    memcpy(&marker, bytes, sizeof(marker));
+    await_delivery(group);
+    settle(group, MAX(marker.sent, settled));
+    if (group->settled == settled)
+        return;
+    log_warning("Corosync has dropped %" PRIu64 " messages to the group %s",
+                group->settled - settled, group->name.value);
+    if (group->events.dropped)
+        group->events.dropped(group->data);
+}
+
+/* ---- Events ---- */
+
 static void on_message(cpg_handle_t handle, const struct cpg_name *name, uint32_t node,
                        uint32_t pid, void *bytes, size_t length)
 {
     const struct cpg_group_member from = {.node = node, .pid = pid};
     struct cpg_group *group = group_from_handle(handle);
 
-    if (is_self(group, from) && group->in_flight > 0)
-        group->in_flight--;
+    if (length == sizeof(struct marker) && !memcmp(bytes, MARKER_PREFIX, sizeof(MARKER_PREFIX))) {
+        if (is_self(group, from))
+            on_own_marker(group, bytes);
+        return;
+    }
+    if (is_self(group, from))
+        settle(group, group->settled + 1);
     if (group->events.message)
         group->events.message(group->data, from, bytes, length);
 }
@@ -131,7 +209,7 @@ static void group_up(void *owner)
 {
     struct cpg_group *group = owner;
 
-    group->in_flight = 0;
+    settle(group, group->sent);
     if (group->events.up)
         group->events.up(group->data, group->self);
 }
@@ -159,24 +237,23 @@ struct cpg_group *cpg_group_open(struct loop *loop, const char *name,
     group->self.pid = (uint32_t)getpid();
     group->name.length =
         (uint32_t)snprintf(group->name.value, sizeof(group->name.value), "%s", name);
+    group->marker_timer = loop_timer_new(loop, send_marker, group);
     group->reconnector = reconnector_new(loop, &ops, group);
     return group;
 }
 
 int cpg_group_send(struct cpg_group *group, const void *bytes, size_t length)
 {
-    struct iovec part = {.iov_base = (void *)bytes, .iov_len = length};
     cs_error_t error;
 
     if (!reconnector_is_open(group->reconnector))
         return -ENOTCONN;
     if (length > CPG_GROUP_MESSAGE_MAX)
         return -EMSGSIZE;
-    if (group->in_flight >= CPG_GROUP_WINDOW)
+    if (group->sent - group->settled >= CPG_GROUP_WINDOW)
         return -EAGAIN;
-    /* A broken connection is also detected when reading, and is reported from there. */
-    error = cpg_mcast_joined(group->handle, CPG_TYPE_AGREED, &part, 1);
-    if (error == CS_OK)
-        group->in_flight++;
+    error = multicast(group, bytes, length);
+    if (error == CS_OK && group->sent++ == group->settled)
+        await_delivery(group);
     return corosync_error(error);
 }

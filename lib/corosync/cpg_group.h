@@ -46,6 +46,8 @@ struct cpg_group_events {
      */
     void (*members)(void *data, const uint32_t *nodes, size_t count);
     void (*message)(void *data, struct cpg_group_member from, const void *bytes, size_t length);
+    /* Corosync has dropped at least one of our messages, about two seconds ago or earlier. */
+    void (*dropped)(void *data);
 };
 
 /*
@@ -56,7 +58,7 @@ struct cpg_group *cpg_group_open(struct loop *loop, const char *name,
                                  const struct cpg_group_events *events, void *data);
 /*
  * Queues a message without blocking. Returns:
- *   - 0 if it will be delivered back through `message`, unless `down` is called first;
+ *   - 0 if it will be delivered back through `message`, unless `down` or `dropped` reports its loss;
  *   - -ENOTCONN if there is no connection;
  *   - -EMSGSIZE if it exceeds CPG_GROUP_MESSAGE_MAX;
  *   - -EAGAIN if CPG_GROUP_WINDOW messages are in flight or Corosync is busy with a ring change.

@@ -11,6 +11,7 @@ unit_tests = \
 	%D%/test_cli_report \
 	%D%/test_cli_save_fit \
 	%D%/test_clock \
+	%D%/test_cpg_group \
 	%D%/test_credentials \
 	%D%/test_dataset \
 	%D%/test_differences \

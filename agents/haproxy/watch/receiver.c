@@ -200,13 +200,18 @@ static void on_message(void *receiver, struct cpg_group_member from, const void 
 }
 
 /* Each redis-watch has forgotten the receipts. This also happens at every run of `redis-ha`. */
-static void on_membership(void *data, const uint32_t *nodes, size_t count)
+static void repeat_receipts(void *data)
 {
     struct receiver *receiver = data;
 
     for (size_t i = 0; i < receiver->routes.count; i++)
         receiver->resource[i].is_receipt_sent = false;
     start_pass(receiver);
+}
+
+static void on_membership(void *data, const uint32_t *nodes, size_t count)
+{
+    repeat_receipts(data);
 }
 
 bool receiver_needs_reload(const struct receiver *receiver)
@@ -225,7 +230,7 @@ void receiver_set_outdone(struct receiver *receiver, bool is_outdone)
 struct receiver *receiver_open(struct loop *loop, const struct ocf_context *context,
                                const struct haproxy_params *params, struct attr_manager *attributes)
 {
-    static const struct cpg_group_events events = {.message = on_message, .members = on_membership};
+    static const struct cpg_group_events events = {.message = on_message, .members = on_membership, .dropped = repeat_receipts};
     struct receiver *receiver = xcalloc(1, sizeof(*receiver));
     cleanup_free struct backends *saved = backends_load(context->run_dir);
 

@@ -426,6 +426,11 @@ static bool receive_peer(struct feed *feed, uint32_t node, const void *bytes, si
     return true;
 }
 
+static void on_dropped(void *data)
+{
+    ((struct feed *)data)->is_introduced = false;
+}
+
 static void on_membership(void *data, const uint32_t *nodes, size_t count)
 {
     struct feed *feed = data;
@@ -716,7 +721,7 @@ static void on_message(void *data, struct cpg_group_member from, const void *byt
 
 static int feed_open(void *data)
 {
-    static const struct cpg_group_events events = {.message = on_message, .members = on_membership};
+    static const struct cpg_group_events events = {.message = on_message, .members = on_membership, .dropped = on_dropped};
     struct feed *feed = data;
     int rc = helper_serve_pings(feed->loop, &feed->context);
 

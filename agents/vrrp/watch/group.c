@@ -240,6 +240,17 @@ static void on_up(void *data, struct cpg_group_member self)
     group->in_flight = 0;
 }
 
+/* It is not known what was lost, so the state and all connections are sent again. */
+static void on_dropped(void *data)
+{
+    struct vrrp_group *group = data;
+
+    group->in_flight = 0;
+    group->needs_reset = true;
+    *group->sent_state = '\0';
+    group->on_change(group->data);
+}
+
 static void on_down(void *data, int rc)
 {
     log_warning("the connection to corosync failed: %s", strerror(-rc));
@@ -250,7 +261,7 @@ struct vrrp_group *vrrp_group_open(struct loop *loop, const struct keepalived *k
                                    struct vrrp_view *view, loop_fn on_change, void *data)
 {
     static const struct cpg_group_events events = {
-        .up = on_up, .down = on_down, .members = on_members, .message = on_message};
+        .up = on_up, .down = on_down, .members = on_members, .message = on_message, .dropped = on_dropped};
     struct vrrp_group *group = xcalloc(1, sizeof(*group));
     cleanup_free char *name = xasprintf("redis-ha-3/vrrp/%s", keepalived->router.ip);
 
