@@ -7,8 +7,9 @@
  * waits for the reply. It therefore runs on the reconnector's thread, with all pending changes in
  * one batch.
  *
- * The request format is private to Pacemaker. If the connection cannot be made, or a request fails
- * or is refused, a worker thread runs attrd_updater instead, which takes about 20 ms per value.
+ * The request format is private to Pacemaker. If the connection cannot be made, or a request fails,
+ * is refused or has no effect, a worker thread runs attrd_updater instead, which takes about 20 ms
+ * per value.
  */
 #include "config.h"
 
@@ -36,6 +37,8 @@ constexpr int TOOL_MS = 3000;       /* Timeout for one run of attrd_updater. */
 constexpr int TOOL_RETRY_MS = 1000; /* Delay after attrd_updater has failed too. */
 constexpr int REWRITE_MS = 10000;   /* Without a connection, a restart of attrd goes unnoticed. */
 constexpr int IPC_RETRY_MS = 60000; /* How long attrd_updater is used after a request has failed. */
+constexpr int VERIFY_MS = 1500;
+constexpr int VERIFY_POLL_MS = 200;
 /* A new value normally reaches the CIB within this time after its dampening. */
 constexpr int TRANSIT_MS = 250;
 
@@ -178,6 +181,7 @@ struct attr_manager {
     struct update *updates;
     size_t update_count;
     bool batch_has_refresh;
+    bool is_verified; /* The effect of a request has been checked. */
 };
 
 /* Builds a request. `attribute` is NULL for a task that does not concern a single attribute. */
@@ -283,9 +287,39 @@ static int write_batch(const struct attr_manager *manager, send_fn send)
     return rc == -EREMOTEIO ? 0 : rc;
 }
 
-static int ipc_run(void *manager)
+/*
+ * attrd acknowledges a request before it reads it. Returns false if it is seen to lack the value,
+ * and true if it has it or cannot be asked.
+ */
+static bool has_taken_effect(const struct update *update)
 {
-    return write_batch(manager, send_request);
+    struct deadline deadline = deadline_in(VERIFY_MS);
+    bool is_missing = false;
+
+    do {
+        cleanup_strlist struct strlist values = {};
+        int rc = attrd_query(nullptr, update->name, deadline, &values);
+
+        if (rc && rc != -ENODATA)
+            break;
+        is_missing = !values.count;
+    } while (is_missing && deadline_sleep(deadline, VERIFY_POLL_MS));
+    return !is_missing;
+}
+
+static int ipc_run(void *data)
+{
+    struct attr_manager *manager = data;
+    int rc = write_batch(manager, send_request);
+
+    for (size_t i = 0; !rc && !manager->is_verified && i < manager->update_count; i++) {
+        if (str_is_empty(manager->updates[i].value))
+            continue;
+        manager->is_verified = has_taken_effect(&manager->updates[i]);
+        if (!manager->is_verified)
+            rc = -EIO;
+    }
+    return rc;
 }
 
 static int tool_run(void *manager)

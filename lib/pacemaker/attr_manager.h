@@ -19,7 +19,8 @@ struct attr_manager;
 struct attr_manager_events {
     /*
      * Reports once that the connection does not work: -ETIMEDOUT if attrd does not respond, -EIO if
-     * it refused a request, or another negative errno value. attrd_updater is used meanwhile.
+     * it refused or ignored a request, or another negative errno value. attrd_updater is used
+     * meanwhile.
      */
     void (*down)(void *data, int rc);
     /*

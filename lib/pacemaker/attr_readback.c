@@ -28,14 +28,10 @@ static void add_attribute(xmlNode *nvpair, void *data)
 static int query_attrd(const char *node, const char *name)
 {
     cleanup_free char *node_option = xasprintf("--node=%s", node);
-    cleanup_free char *name_option = xasprintf("--name=%s", name);
-    const char *const argv[] = {"attrd_updater", "--query", node_option, name_option, nullptr};
-    cleanup_free char *output = nullptr;
-    int rc = run_tool(argv, deadline_in(CIB_QUERY_MS), &output);
+    cleanup_strlist struct strlist values = {};
+    int rc = attrd_query(node_option, name, deadline_in(CIB_QUERY_MS), &values);
 
-    if (rc)
-        return rc;
-    return strstr(output, " value=\"") && !strstr(output, " value=\"\"") ? 0 : -ENODATA;
+    return rc || values.count ? rc : -ENODATA;
 }
 
 /* Looks for a lost attribute, and forgets the names of those that were deleted on purpose. */

@@ -361,15 +361,32 @@ int attr_set_dampened(const char *name, const char *value, unsigned dampening_ms
     return run_tool(argv, deadline, &output);
 }
 
-/*
- * The tool prints one line for each node: name="NAME" host="NODE" value="VALUE". In the environment
- * of a resource agent, version 2.1.5 ignores --all and prints only the local node.
- */
-int attr_is_anywhere(const char *name, const char *value, struct deadline deadline, bool *found)
+/* Parses lines of the form name="NAME" host="NODE" value="VALUE". Warnings may surround them. */
+static int parse_attrd_reply(char *output, struct strlist *values)
+{
+    static const char key[] = " value=\"";
+    bool is_understood = !*output;
+
+    for (char *rest = output, *line; (line = strsep(&rest, "\n"));) {
+        const char *value = strstr(line, key), *end = strrchr(line, '"');
+
+        if (!value || end < value + strlen(key))
+            continue;
+        is_understood = true;
+        value += strlen(key);
+        if (end > value)
+            strlist_add(values, xasprintf("%.*s", (int)(end - value), value));
+    }
+    return is_understood ? 0 : tool_reject_output("attrd_updater");
+}
+
+/* In the environment of a resource agent, version 2.1.5 ignores --all. */
+int attrd_query(const char *scope, const char *name, struct deadline deadline,
+                struct strlist *values)
 {
     cleanup_free char *name_option = xasprintf("--name=%s", name);
-    cleanup_free char *field = xasprintf(" value=\"%s\"", value);
-    const char *const argv[] = {"attrd_updater", "--query", "--all", name_option, nullptr};
+    const char *const argv[] = {"attrd_updater", "--query", scope ? scope : name_option,
+                                scope ? name_option : nullptr, nullptr};
     cleanup_free char *output = nullptr;
     cleanup_strlist struct strlist environment = {};
     const struct run_options options = {.environment = &environment, .deadline = deadline};
@@ -379,7 +396,15 @@ int attr_is_anywhere(const char *name, const char *value, struct deadline deadli
         if (!str_starts(*variable, "OCF_"))
             strlist_add(&environment, xstrdup(*variable));
     rc = run_tool_as(&options, argv, &output);
-    *found = output && strstr(output, field);
+    return rc ? rc : parse_attrd_reply(output, values);
+}
+
+int attr_is_anywhere(const char *name, const char *value, struct deadline deadline, bool *found)
+{
+    cleanup_strlist struct strlist values = {};
+    int rc = attrd_query("--all", name, deadline, &values);
+
+    *found = strlist_contains(&values, value);
     return rc;
 }
 

@@ -23,6 +23,14 @@ void tool_set_failure(const char *text);
 /* Sets tool_failure() for a tool whose output cannot be parsed. Returns -EBADMSG. */
 [[nodiscard]] int tool_reject_output(const char *tool);
 
+/*
+ * Appends the values that attrd has for an attribute, escaped as attrd_updater prints them. `scope`
+ * is "--all", "--node=NAME", or NULL for the local node. Returns 0, an error of run_tool(), or
+ * -EBADMSG.
+ */
+int attrd_query(const char *scope, const char *name, struct deadline deadline,
+                struct strlist *values);
+
 /* Returns the path or name by which redis-ha-cib is run. */
 const char *effective_program(void);
 /* This line precedes its answer to an XPath expression. */

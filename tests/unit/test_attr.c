@@ -105,6 +105,15 @@ static void value_is_found_on_any_node(void **state)
     assert_false(found);
 }
 
+static void reply_in_an_unknown_format_is_reported(void **state)
+{
+    bool found;
+
+    install_fake_tool("attrd_updater", "x on n1: up\n", 0);
+    assert_int_equal(attr_is_anywhere("x", "up", test_deadline(), &found), -EBADMSG);
+    assert_string_equal(tool_failure(), "attrd_updater printed output that cannot be parsed");
+}
+
 static void increment_syntax_is_rejected(void **state)
 {
     install_fake_tool("attrd_updater", "", 0);
@@ -253,6 +262,7 @@ int main(void)
         WITH_FAKE_TOOLS(value_is_passed_as_one_argument),
         WITH_FAKE_TOOLS(dampening_is_set_with_the_value),
         WITH_FAKE_TOOLS(value_is_found_on_any_node),
+        WITH_FAKE_TOOLS(reply_in_an_unknown_format_is_reported),
         WITH_FAKE_TOOLS(increment_syntax_is_rejected),
         WITH_FAKE_TOOLS(permanent_value_is_written_for_any_node),
         WITH_FAKE_TOOLS(permanent_value_takes_precedence),

@@ -2,7 +2,8 @@
 /*
  * A preloaded library that stands for a Pacemaker release whose private attrd protocol has changed.
  * The function that the macro BROKEN names fails for connections to attrd, but only in our helper
- * daemons, so Pacemaker's own tools keep working. test_attribute_fallback.py builds it.
+ * daemons, so Pacemaker's own tools keep working. With "effect", a request succeeds and does
+ * nothing. test_attribute_fallback.py builds it.
  */
 #include <dlfcn.h>
 #include <errno.h>
@@ -35,5 +36,7 @@ int crm_ipc_send(void *ipc, void *message, int flags, int timeout_ms, void **rep
 {
     int (*real)(void *, void *, int, int, void **) = dlsym(RTLD_NEXT, __func__);
 
+    if (is_broken("effect", ipc))
+        return 1;
     return is_broken(__func__, ipc) ? -EPROTO : real(ipc, message, flags, timeout_ms, reply);
 }

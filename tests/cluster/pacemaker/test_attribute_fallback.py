@@ -25,7 +25,7 @@ def status_of(lab, name):
     return lab.node(name).run(["attrd_updater", "--query", "--name", "redis-status"], check=False).stdout
 
 
-@pytest.mark.parametrize("function", ["crm_ipc_connect", "crm_ipc_send"])
+@pytest.mark.parametrize("function", ["crm_ipc_connect", "crm_ipc_send", "effect"])
 def test_scores_and_statuses_reach_pacemaker_without_the_private_ipc(pytestconfig, tmp_path, function):
     with new_lab(pytestconfig, "attrd") as lab:
         break_ipc(lab, function, tmp_path)
