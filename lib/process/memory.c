@@ -9,20 +9,25 @@
 #include "lib/base/strlist.h"
 #include "lib/process/proc.h"
 #include <dirent.h>
+#include <inttypes.h>
 #include <string.h>
 #include <sys/param.h>
 
 constexpr int TEXT_MAX = 65536;
+/* A process that only reaches code for the first time has fewer major faults than this. */
+constexpr int FAULTS_MIN = 4;
+constexpr int FAULT_INTERVAL_MS = 50;
 
 static const struct memory_hierarchy {
     const char *marker; /* This precedes the group's path in /proc/PID/cgroup. */
     const char *root, *limit_file;
-    const char *usage_key;   /* This line of memory.stat counts memory that cannot be reclaimed. */
-    const char *events_file; /* It has the line "oom_kill". */
+    const char *throttle_file; /* Above this limit, processes are slowed down. It may be NULL. */
+    const char *usage_key;     /* This line of memory.stat counts memory that cannot be reclaimed. */
+    const char *events_file;   /* It has the line "oom_kill". */
 } hierarchies[] = {
-    {":memory:", "/sys/fs/cgroup/memory", "memory.limit_in_bytes", "total_rss ",
+    {":memory:", "/sys/fs/cgroup/memory", "memory.limit_in_bytes", nullptr, "total_rss ",
      "memory.oom_control"},
-    {"0::", "/sys/fs/cgroup", "memory.max", "anon ", "memory.events"},
+    {"0::", "/sys/fs/cgroup", "memory.max", "memory.high", "anon ", "memory.events"},
 };
 
 /* Returns the number on the first line that begins with `key`, or -1 if there is none. */
@@ -39,7 +44,7 @@ static int64_t read_number(const char *directory, const char *file, const char *
         if (!str_starts(line, key))
             continue;
         line += strlen(key);
-        line += strspn(line, " ");
+        line += strspn(line, " \t");
         return parse_leading(line, INT64_MAX);
     }
     return -1;
@@ -79,6 +84,21 @@ static void list_directories(const struct memory_group *group, struct strlist *d
     }
 }
 
+/* Returns the bytes at which the kernel begins to slow a cgroup down, or -1 if there are none. */
+static int64_t read_throttle(const struct memory_hierarchy *hierarchy, const char *directory)
+{
+    return hierarchy->throttle_file ? read_number(directory, hierarchy->throttle_file, "") : -1;
+}
+
+/* Returns the lower of a cgroup's own limits, or -1 if it has none. */
+static int64_t read_limit(const struct memory_hierarchy *hierarchy, const char *directory)
+{
+    int64_t limit = read_number(directory, hierarchy->limit_file, "");
+    int64_t throttle = read_throttle(hierarchy, directory);
+
+    return limit < 0 || throttle < 0 ? MAX(limit, throttle) : MIN(limit, throttle);
+}
+
 int64_t memory_available(void)
 {
     cleanup_strlist struct strlist directories = {};
@@ -93,7 +113,7 @@ int64_t memory_available(void)
         return available;
     list_directories(&group, &directories);
     for (size_t i = 0; i < directories.count; i++) {
-        int64_t limit = read_number(directories.item[i], group.hierarchy->limit_file, "");
+        int64_t limit = read_limit(group.hierarchy, directories.item[i]);
         int64_t used = read_number(directories.item[i], "memory.stat", group.hierarchy->usage_key);
 
         if (limit >= 0)
@@ -111,7 +131,7 @@ int64_t memory_group_limit(const struct memory_group *group)
         return smallest;
     list_directories(group, &directories);
     for (size_t i = 0; i < directories.count; i++) {
-        int64_t limit = read_number(directories.item[i], group->hierarchy->limit_file, "");
+        int64_t limit = read_limit(group->hierarchy, directories.item[i]);
 
         if (limit > 0)
             smallest = MIN(smallest, limit);
@@ -157,4 +177,75 @@ int64_t memory_limit_of_program(const char *name)
             return memory_limit(pid);
     }
     return memory_limit(getpid());
+}
+
+int64_t memory_swapped(pid_t pid)
+{
+    cleanup_free char *directory = xasprintf("/proc/%d", (int)pid);
+    int64_t kilobytes = read_number(directory, "status", "VmSwap:");
+
+    return kilobytes < 0 ? -1 : kilobytes * 1024;
+}
+
+/* ---- Waiting for memory ---- */
+
+/* Returns true if a cgroup is above its throttling limit, or full while its OOM killer is off. */
+static bool is_held_back(const struct memory_group *group)
+{
+    cleanup_strlist struct strlist directories = {};
+
+    list_directories(group, &directories);
+    for (size_t i = 0; i < directories.count; i++) {
+        int64_t throttle = read_throttle(group->hierarchy, directories.item[i]);
+
+        if (throttle >= 0 && read_number(directories.item[i], "memory.current", "") > throttle)
+            return true;
+        if (read_number(directories.item[i], group->hierarchy->events_file, "under_oom ") > 0)
+            return true;
+    }
+    return false;
+}
+
+/* Returns the microseconds in which some process has waited for memory, or -1 without PSI. */
+static int64_t read_pressure_us(const char *directory, const char *file)
+{
+    cleanup_free char *path = xasprintf("%s/%s", directory, file);
+    cleanup_free char *text = nullptr;
+    int64_t total_us;
+
+    if (file_read(path, TEXT_MAX, &text) < 0 ||
+        sscanf(text, "some %*s %*s %*s total=%" SCNd64, &total_us) != 1)
+        return -1;
+    return total_us;
+}
+
+static struct memory_sample take_sample(const struct proc_id *id, const struct memory_group *group)
+{
+    struct memory_sample sample = {
+        .taken_ms = clock_ms(), .major_faults = proc_major_faults(id), .pressure_us = -1};
+
+    if (group->hierarchy)
+        sample.pressure_us = read_pressure_us(group->directory, "memory.pressure");
+    if (sample.pressure_us < 0)
+        sample.pressure_us = read_pressure_us("/proc/pressure", "memory");
+    return sample;
+}
+
+/* Pressure and limits concern other processes too, so they count only while this one is blocked. */
+bool memory_is_awaited(const struct proc_id *id, const struct memory_group *group,
+                       struct memory_sample *last)
+{
+    struct memory_sample before = *last;
+    int64_t elapsed_ms;
+    bool is_pressed;
+
+    *last = take_sample(id, group);
+    if (!before.taken_ms)
+        before = *last;
+    elapsed_ms = last->taken_ms - before.taken_ms;
+    if (last->major_faults - before.major_faults >= MAX(FAULTS_MIN, elapsed_ms / FAULT_INTERVAL_MS))
+        return true;
+    is_pressed = before.pressure_us >= 0 && elapsed_ms &&
+                 last->pressure_us - before.pressure_us >= elapsed_ms * 1000 / 2;
+    return proc_awaits_disk(id) && (is_pressed || is_held_back(group));
 }

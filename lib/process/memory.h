@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Determines how much memory a process may use, and whether the kernel has killed one for lack of
- * it.
+ * Determines how much memory a process may use, and whether the kernel has killed or stalled one
+ * for lack of it. The limits of a cgroup include the one above which it is throttled (MemoryHigh).
  */
 #ifndef RHA_LIB_PROCESS_MEMORY_H
 #define RHA_LIB_PROCESS_MEMORY_H
@@ -41,5 +41,22 @@ int64_t memory_group_limit(const struct memory_group *group);
  * -1 if that is unknown. The count rises before the victim gets its signal.
  */
 int64_t memory_group_oom_kills(const struct memory_group *group);
+
+/* Returns the bytes of a process that are in swap, or -1 if that is unknown. */
+int64_t memory_swapped(pid_t pid);
+
+/* The counters at the previous call of memory_is_awaited(). It is zeroed before the first. */
+struct memory_sample {
+    int64_t taken_ms, major_faults, pressure_us;
+};
+
+/*
+ * Returns true if a process of that cgroup is seen to wait for memory: it keeps reading pages back
+ * from a disk, or it is blocked while its cgroup is at a limit or memory has been short for half of
+ * the time since the previous call.
+ */
+struct proc_id;
+bool memory_is_awaited(const struct proc_id *id, const struct memory_group *group,
+                       struct memory_sample *last);
 
 #endif

@@ -34,6 +34,7 @@ constexpr int STATUS_MAX = 65536;
 struct stat_line {
     char state;
     unsigned long flags;
+    long major_faults;
     long threads;
     uint64_t start_ticks;
 };
@@ -56,9 +57,9 @@ static int read_stat(pid_t pid, struct stat_line *line)
     fields = strrchr(text, ')');
     if (!fields ||
         sscanf(fields,
-               ") %c %*s %*s %*s %*s %*s %lu %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %ld %*s "
+               ") %c %*s %*s %*s %*s %*s %lu %*s %*s %ld %*s %*s %*s %*s %*s %*s %*s %ld %*s "
                "%" SCNu64,
-               &line->state, &line->flags, &line->threads, &line->start_ticks) != 4)
+               &line->state, &line->flags, &line->major_faults, &line->threads, &line->start_ticks) != 5)
         return -EPROTO;
     return line->state == 'Z' || line->state == 'X' ? -ESRCH : 0;
 }
@@ -224,6 +225,13 @@ bool proc_awaits_disk(const struct proc_id *id)
 
     return read_stat(id->pid, &line) == 0 && line.start_ticks == id->start_ticks &&
            line.state == 'D';
+}
+
+int64_t proc_major_faults(const struct proc_id *id)
+{
+    struct stat_line line;
+
+    return read_stat(id->pid, &line) ? 0 : line.major_faults;
 }
 
 uint64_t proc_sched_time_ns(const struct proc_id *id)

@@ -7,10 +7,11 @@ killed when the lab is removed.
 """
 
 import os
+import re
 import shutil
 import subprocess
 import sys
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from xml.etree import ElementTree
 
@@ -177,6 +178,15 @@ class Node(Member):
 
     def limit_memory(self, megabytes):
         memory.set_limit(self._memory_group, megabytes)
+
+    def exhausted_memory(self, pid):
+        """Returns a context in which that process of the node waits for memory once it has taken 16 MB more."""
+        group = self._memory_group
+        for outer in (group / "cgroup.procs").read_text().split():
+            with suppress(FileNotFoundError, ProcessLookupError):
+                if re.search(rf"^NSpid:.*\t{pid}$", Path(f"/proc/{outer}/status").read_text(), re.M):
+                    return memory.exhausted(group, outer)
+        raise LabError(f"{self.name} has no process {pid}")
 
     def memory_used(self):
         """Returns the megabytes that the kernel cannot reclaim."""

@@ -6,6 +6,7 @@ operator's shell. It works with either version of cgroups.
 """
 
 import re
+from contextlib import contextmanager
 from pathlib import Path
 
 from . import kernel
@@ -47,6 +48,25 @@ def enter(directory, megabytes):
 def set_limit(directory, megabytes):
     (directory / ("memory.limit_in_bytes" if _is_v1(directory) else "memory.max")).write_text(f"{megabytes}M")
     (directory / ("memory.swappiness" if _is_v1(directory) else "memory.swap.max")).write_text("0")
+
+
+@contextmanager
+def exhausted(directory, pid):
+    """Makes a process wait for any further memory, in a cgroup of its own below `directory`. It is not killed."""
+    if not _is_v1(directory):
+        raise LabError("a stall for lack of memory requires version 1 of cgroups")
+    own = directory / "exhausted"
+    own.mkdir()
+    try:
+        (own / "memory.oom_control").write_text("1")
+        (own / "cgroup.procs").write_text(str(pid))
+        set_limit(own, 16)
+        yield
+    finally:
+        (own / "memory.limit_in_bytes").write_text("-1")
+        for member in (own / "cgroup.procs").read_text().split():
+            (directory / "cgroup.procs").write_text(member)
+        own.rmdir()
 
 
 def oom_kills(directory):

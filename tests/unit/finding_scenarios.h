@@ -618,6 +618,13 @@ static void report_reason(const char *name, char *reason)
               finding_reason(FINDING_SAVE_DENIED, "dir", "/d", "user", "redis", "error", "no"))) \
     X(repairs_do_not_help, DEGRADED, "repair-failing node=n3", n3->redis.failing_repairs = 0x80000003) \
     /* Memory. */ \
+    X(primary_waits_for_memory, DOWN, "memory-stall node=n2 | primary-busy node=n2", \
+      n2->redis.is_busy = n2->redis.oom.is_stalled = true; n2->redis.oom.limit = 1) \
+    X(server_has_waited_for_memory, OK, "memory-short node=n3 swapped=", \
+      n3->redis.oom.limit = 1; n3->redis.oom.stall_s = NOW_S - 5) \
+    X(server_waited_long_ago, OK, "", n3->redis.oom.limit = 1; n3->redis.oom.stall_s = NOW_S - 3600) \
+    X(server_is_in_swap, OK, "memory-short node=n3 time=", \
+      n3->redis.oom.limit = 1; n3->redis.oom.swapped = 100000000) \
     X(fork_was_killed, OK, "out-of-memory node=n2", \
       n2->redis.oom.limit = 1; n2->redis.oom.fork_s = NOW_S - 5) \
     X(fork_was_killed_long_ago, OK, "", n2->redis.oom.limit = 1; n2->redis.oom.fork_s = NOW_S - 3600) \

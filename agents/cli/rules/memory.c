@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Reports what the kernel has killed for lack of memory, and checks that maxmemory prevents that.
+ * Reports what the kernel kills or stalls for lack of memory, and checks that maxmemory prevents it.
  */
 #include "agents/cli/rules/private.h"
 
@@ -74,6 +74,24 @@ void rule_out_of_memory(const struct facts *facts, const struct facts_node *node
         finding_escalate(finding, SERVICE_DEGRADED);
     if (failed_save && kills->fork_s >= facts_last_save_s(node))
         finding_escalate(finding, failed_save->state);
+}
+
+/* ---- Stalls and swap ---- */
+
+void rule_memory_stall(const struct facts *facts, const struct facts_node *node,
+                       struct findings *findings)
+{
+    const struct oom_kills *oom = &node->redis.oom;
+    bool has_stalled = facts->now_s < oom->stall_s + REPORTED_S;
+    struct finding *finding;
+
+    if (!oom->is_stalled && !has_stalled && !oom->swapped)
+        return;
+    finding = findings_add(findings, oom->is_stalled ? FINDING_MEMORY_STALL : FINDING_MEMORY_SHORT,
+                           node->name);
+    finding_set(finding, "memory", format_bytes((int64_t)oom->limit));
+    finding_set(finding, "swapped", oom->swapped ? format_bytes((int64_t)oom->swapped) : "");
+    finding_set(finding, "time", has_stalled ? format_time(oom->stall_s, facts->now_s) : "");
 }
 
 /* ---- The limit ---- */

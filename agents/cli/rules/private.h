@@ -83,7 +83,7 @@ struct finding *find_fencing(const struct findings *findings, const char *node);
 /* ---- servers.c ---- */
 
 node_rule_fn rule_server_absent, rule_replication, rule_lag, rule_server_degraded;
-node_rule_fn rule_failing_repairs;
+node_rule_fn rule_failing_repairs, rule_memory_stall;
 node_rule_fn rule_lost_files, rule_storage, rule_not_set_up, rule_acl, rule_config_drift;
 
 /* ---- memory.c ---- */

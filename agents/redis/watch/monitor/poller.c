@@ -3,13 +3,15 @@
  * Polls the local server, and measures how long it has been unresponsive.
  *
  * protocol/policy/hang.c decides whether that is a hang, but this module decides how much of the
- * time counts. Up to 30 s of CPU work on a slow command are excluded, and 60 s while loading data.
+ * time counts. Up to 30 s of CPU work on a slow command are excluded, or of a primary's wait for
+ * memory, and 60 s while loading data.
  */
 #include "agents/redis/watch/monitor/poller.h"
 
 #include "agents/redis/watch/monitor/snapshot.h"
 #include "agents/redis/watch/monitor/write_probe.h"
 #include "agents/redis/watch/server/commands.h"
+#include "agents/redis/watch/server/oom_monitor.h"
 #include "agents/redis/watch/server/process.h"
 #include "agents/redis/watch/server/witness.h"
 #include "lib/base/clock.h"
@@ -136,9 +138,10 @@ static void connect_to_server(struct poller *poller)
 /*
  * Returns how long the server has been busy on a CPU since its last response, up to BUSY_GRACE_MS.
  * A script or a command such as KEYS can take seconds, and so can the fork for a save. A failover
- * would not help, because the next primary would be just as slow.
+ * would not help, because the next primary would be just as slow. The same holds for a lack of
+ * memory, and the full sync after a failover would need more of it.
  */
-static int64_t sample_busy_time(struct poller *poller, int64_t now)
+static int64_t sample_busy_time(struct poller *poller, int64_t now, bool awaits_memory)
 {
     const struct local_server *local = &poller->watch->local;
     uint64_t cpu_ns = proc_sched_time_ns(&local->process);
@@ -149,7 +152,9 @@ static int64_t sample_busy_time(struct poller *poller, int64_t now)
         poller->busy_ms = 0;
         poller->cpu_ns = cpu_ns;
     }
-    if (proc_is_busy(&local->process, poller->cpu_ns, elapsed_ms))
+    if (awaits_memory && protocol_is_primary(poller->watch->protocol))
+        poller->busy_ms = now - local->last_response_ms;
+    else if (proc_is_busy(&local->process, poller->cpu_ns, elapsed_ms))
         poller->busy_ms += elapsed_ms;
     poller->cpu_sampled_ms = now;
     poller->cpu_ns = cpu_ns;
@@ -172,8 +177,11 @@ static bool may_be_loading(const struct watch *watch)
 static void report_unresponsive(struct poller *poller, int64_t now)
 {
     struct watch *watch = poller->watch;
-    int64_t grace_ms = may_be_loading(watch) ? LOADING_GRACE_MS : sample_busy_time(poller, now);
-    int64_t counted_ms = now - watch->local.last_response_ms - grace_ms;
+    int64_t silent_ms = now - watch->local.last_response_ms;
+    bool awaits_memory = oom_monitor_on_silence(watch->oom_monitor, silent_ms);
+    int64_t grace_ms =
+        may_be_loading(watch) ? LOADING_GRACE_MS : sample_busy_time(poller, now, awaits_memory);
+    int64_t counted_ms = silent_ms - grace_ms;
 
     if (counted_ms >= POLL_INTERVAL_MS)
         watch_event(watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_SERVER_SILENT,

@@ -15,6 +15,8 @@
 /* Redis has reaped even a large fork within this time after the kill. */
 constexpr int REAP_MS = 3000;
 constexpr int LOCATE_MS = 3000; /* The interval at which a move to another cgroup is looked for. */
+constexpr int STALL_MS = 1000; /* A shorter silence is no stall, and a shorter relief ends none. */
+constexpr int64_t SWAPPED_MIN = 32 << 20; /* In bytes. Idle pages of an empty server are fewer. */
 
 struct oom_monitor {
     struct watch *watch;
@@ -25,6 +27,9 @@ struct oom_monitor {
     /* These are as of the end of the last fork. */
     int64_t ended_forks, full_syncs;
     size_t online; /* The replicas that had completed their sync, in the previous reply. */
+    /* These are about the server's present silence. */
+    struct memory_sample sample;
+    int64_t awaited_ms; /* When it was last seen to wait for memory, or 0. */
 };
 
 static void locate(struct oom_monitor *monitor)
@@ -59,9 +64,50 @@ static void record(struct oom_monitor *monitor, const char *victim)
     monitor->rose_ms = 0;
 }
 
+static void end_silence(struct oom_monitor *monitor)
+{
+    monitor->sample = (struct memory_sample){};
+    monitor->awaited_ms = 0;
+    monitor->watch->history.display.oom.is_stalled = false;
+}
+
+bool oom_monitor_on_silence(struct oom_monitor *monitor, int64_t silent_ms)
+{
+    struct watch *watch = monitor->watch;
+    struct oom_kills *kills = &watch->history.display.oom;
+    bool was_stalled = kills->is_stalled;
+    bool is_awaited;
+
+    if (!monitor->sample.taken_ms)
+        locate(monitor);
+    is_awaited = memory_is_awaited(&watch->local.process, &monitor->group, &monitor->sample);
+    if (is_awaited)
+        monitor->awaited_ms = clock_ms();
+    kills->is_stalled = silent_ms >= STALL_MS && clock_ms() < monitor->awaited_ms + STALL_MS;
+    if (kills->is_stalled && !was_stalled) {
+        kills->stall_s = (uint64_t)time(nullptr);
+        kills->limit = (uint64_t)memory_group_limit(&monitor->group);
+        log_error("the server is waiting for memory; the limit is %" PRIu64 " MB",
+                  kills->limit / 1000000);
+        oom_kills_save(&watch->context, kills);
+    }
+    return is_awaited;
+}
+
+static void measure_swap(struct oom_monitor *monitor)
+{
+    struct oom_kills *kills = &monitor->watch->history.display.oom;
+    int64_t swapped = memory_swapped(monitor->watch->local.process.pid);
+
+    kills->swapped = swapped >= SWAPPED_MIN ? (uint64_t)swapped : 0;
+    if (kills->swapped && !kills->limit)
+        kills->limit = (uint64_t)memory_group_limit(&monitor->group);
+}
+
 void oom_monitor_on_attach(struct oom_monitor *monitor)
 {
     *monitor = (struct oom_monitor){.watch = monitor->watch, .count = -1};
+    end_silence(monitor);
     locate(monitor);
 }
 
@@ -97,8 +143,11 @@ void oom_monitor_on_info(struct oom_monitor *monitor, const struct redis_info *i
 
     if (has_risen(monitor))
         monitor->rose_ms = clock_ms();
-    if (clock_ms() >= monitor->located_ms + LOCATE_MS)
+    end_silence(monitor);
+    if (clock_ms() >= monitor->located_ms + LOCATE_MS) {
         locate(monitor);
+        measure_swap(monitor);
+    }
     if (ended_forks != monitor->ended_forks) {
         if (monitor->rose_ms && clock_ms() < monitor->rose_ms + REAP_MS)
             judge_fork(monitor, info);
@@ -113,6 +162,8 @@ void oom_monitor_on_exit(struct oom_monitor *monitor)
 {
     struct oom_kills *kills = &monitor->watch->history.display.oom;
 
+    end_silence(monitor);
+    kills->swapped = 0;
     if (!has_risen(monitor))
         return;
     kills->server_s = (uint64_t)time(nullptr);
@@ -127,5 +178,7 @@ struct oom_monitor *oom_monitor_open(struct watch *watch)
     monitor->watch = watch;
     monitor->count = -1;
     watch->history.display.oom = oom_kills_load(&watch->context);
+    watch->history.display.oom.swapped = 0;
+    end_silence(monitor);
     return monitor;
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Notices that the kernel has killed the local server, or a fork of it, for lack of memory. The
- * result is only displayed, and no decision of the protocol depends on it.
+ * Notices that the kernel has killed the local server, or a fork of it, for lack of memory, and
+ * that the server waits for memory or is in swap. The results go into the display record.
  */
 #ifndef RHA_REDIS_WATCH_SERVER_OOM_MONITOR_H
 #define RHA_REDIS_WATCH_SERVER_OOM_MONITOR_H
@@ -16,5 +16,7 @@ struct oom_monitor *oom_monitor_open(struct watch *watch);
 void oom_monitor_on_attach(struct oom_monitor *monitor);
 void oom_monitor_on_info(struct oom_monitor *monitor, const struct redis_info *info);
 void oom_monitor_on_exit(struct oom_monitor *monitor);
+/* Reports that it has not replied for this long. Returns true if it is waiting for memory. */
+bool oom_monitor_on_silence(struct oom_monitor *monitor, int64_t silent_ms);
 
 #endif

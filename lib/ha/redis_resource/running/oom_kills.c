@@ -17,6 +17,9 @@ const struct field oom_kills_fields[] = {
     FIELD("epoch", struct oom_kills, server_epoch, .omits_zero = true),
     FIELD("fork", struct oom_kills, fork_s, .omits_zero = true),
     FIELD("sync", struct oom_kills, sync_s, .omits_zero = true),
+    FIELD("stall", struct oom_kills, stall_s, .omits_zero = true),
+    FIELD("stalled", struct oom_kills, is_stalled, .omits_zero = true),
+    FIELD("swapped", struct oom_kills, swapped, .omits_zero = true),
     {},
 };
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The last times that the kernel killed the local server, or a fork of it, for lack of memory.
- * redis-watch keeps them in the run directory, and sends them to the other nodes.
+ * The last times that the kernel killed or stalled the local server, or a fork of it, for lack of
+ * memory. redis-watch keeps them in the run directory, and sends them to the other nodes.
  */
 #ifndef RHA_LIB_HA_REDIS_RESOURCE_RUNNING_OOM_KILLS_H
 #define RHA_LIB_HA_REDIS_RESOURCE_RUNNING_OOM_KILLS_H
@@ -11,10 +11,13 @@
 
 /* The times are Unix times, or 0 if there has been no such kill since the node booted. */
 struct oom_kills {
-    uint64_t limit; /* The memory that Redis had at the last kill, in bytes, or 0. */
+    uint64_t limit; /* The memory that Redis had at the last event, in bytes, or 0. */
     uint64_t server_s, server_epoch;
     uint64_t fork_s;
     uint64_t sync_s; /* A replica had asked for a full sync when this fork was killed. */
+    uint64_t stall_s; /* The server did not respond, and was waiting for memory. */
+    bool is_stalled;  /* It still does. */
+    uint64_t swapped; /* The bytes of it that are in swap now, unless they are few. */
 };
 
 extern const struct field oom_kills_fields[];
