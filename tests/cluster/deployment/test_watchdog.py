@@ -7,6 +7,7 @@ from cluster.helpers.setup_cluster import TOKEN
 from cluster.helpers.setup_steps import run_setup
 from cluster.helpers.tutorial import run_documented
 from documents import commands
+from valkey import named
 
 # sbd must neither reset the host, nor take its CPUs with real-time priority.
 CONFINE = """set -e
@@ -17,7 +18,7 @@ systemctl daemon-reload"""
 WITHOUT_WATCHDOG = "sbd enable watchdog=/dev/null --no-watchdog-validation SBD_MOVE_TO_ROOT_CGROUP=no --force"
 
 
-def test_a_lost_node_counts_as_fenced_without_a_fence_device(pytestconfig):
+def test_fencing_and_a_shutdown_with_only_a_watchdog(pytestconfig):
     with new_lab(pytestconfig, "watchdog", token=TOKEN, systemd=True) as lab:
         first = lab.node("n1")
         for node in lab.nodes:
@@ -34,3 +35,11 @@ def test_a_lost_node_counts_as_fenced_without_a_fence_device(pytestconfig):
         lab.node(old).power_off()
         other = lab.nodes_on()[0].name
         lab.wait(lambda: report(lab, other)["primary"] not in (None, old), 90, "another server is promoted")
+
+        # With one node gone, a second that left Corosync would have the last one reset.
+        [stop] = commands("docs/how-to/reboot.md", "Shut down the whole cluster")
+        for node in lab.nodes_on():
+            assert "Quorate:          Yes" in node.output("corosync-quorumtool -s")
+            node.run(stop, timeout=180)
+            assert "DB saved on disk" in node.output(named("tail /var/log/redis/redis-server.log"))
+        assert all(node.output("systemctl is-active sbd") == "active" for node in lab.nodes_on())

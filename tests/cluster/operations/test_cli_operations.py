@@ -72,12 +72,14 @@ def reboot_primary(cluster, primary):
 
 
 def shut_down_and_boot_all(cluster):
-    """Stops one node after the other. pcs requires --force once that loses quorum."""
+    """No server may be left without quorum, because sbd would reset its node before it has saved."""
     [stop] = commands("docs/how-to/reboot.md", "Shut down the whole cluster")
     cluster.via_vip("SET", "kept", "across the shutdown")
-    for name, force in (("n1", ""), ("n2", " --force"), ("n3", " --force")):
-        cluster.node(name).run(stop + force, timeout=120)
-        cluster.node(name).power_off()
+    for node in cluster.lab.nodes:
+        node.run(["corosync-quorumtool", "-s"])  # It fails without quorum.
+        node.run(stop, timeout=120)
+    for node in cluster.lab.nodes:
+        node.power_off()
     for node in cluster.lab.nodes:
         node.power_on()
     cluster.lab.wait_online()
