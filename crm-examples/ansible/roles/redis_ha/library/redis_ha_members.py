@@ -637,7 +637,7 @@ def serve(names):
         return late and f"HAProxy is not up on {', '.join(late)}.\n{run('redis-ha', 'status', check=False).stdout}"
 
     wait(problem)
-    run("crm_resource", "--wait")  # Pacemaker starts keepalived after HAProxy.
+    run("crm_resource", "--wait", "--timeout=120", check=False)  # Pacemaker starts keepalived after HAProxy.
     return {"changed": False}
 
 

@@ -2,9 +2,11 @@
   run_once: true
   delegate_to: "{{ redis_ha_server_host }}"
   block:
+    # Pacemaker 2.1.10 and 3.0.1 time out here if a monitor's first result was degraded.
     - name: Wait until Pacemaker has started the resources
       ansible.builtin.command: crm_resource --wait --timeout=120
       changed_when: false
+      failed_when: false
       when: redis_ha_setup.stdout != '' or redis_ha_files.stdout != ''
 
     - name: Wait until the state is OK
