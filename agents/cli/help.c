@@ -94,7 +94,7 @@ void help_print_overview(void)
            "Verbs:\n",
            purpose);
     for_each_verb (verb)
-        printf("  %-15s%s\n", verb->name, verb->summary);
+        printf("  %-16s%s\n", verb->name, verb->summary);
     printf("\nThe default verb is %s. Run 'redis-ha VERB --help' for details.\n", verb_table->name);
 }
 

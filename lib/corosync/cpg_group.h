@@ -58,7 +58,8 @@ struct cpg_group *cpg_group_open(struct loop *loop, const char *name,
                                  const struct cpg_group_events *events, void *data);
 /*
  * Queues a message without blocking. Returns:
- *   - 0 if it will be delivered back through `message`, unless `down` or `dropped` reports its loss;
+ *   - 0 if it will be delivered back through `message`, unless `down` or `dropped` reports its
+ * loss;
  *   - -ENOTCONN if there is no connection;
  *   - -EMSGSIZE if it exceeds CPG_GROUP_MESSAGE_MAX;
  *   - -EAGAIN if CPG_GROUP_WINDOW messages are in flight or Corosync is busy with a ring change.

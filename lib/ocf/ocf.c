@@ -315,8 +315,8 @@ static void sync_cluster_context(struct ocf_context *context, char **node)
  */
 static bool validates_only_params(const struct ocf_context *context)
 {
-    return str_eq(context->action, "validate-all") && env("OCF_CHECK_LEVEL") &&
-           context->check_level < OCF_CHECK_LEVEL_DEEP;
+    return str_eq(context->action, "validate-all") &&
+           env_number("OCF_CHECK_LEVEL", 0, INT_MAX, OCF_CHECK_LEVEL_DEEP) < OCF_CHECK_LEVEL_DEEP;
 }
 
 static enum ocf_exit run_action(const struct ocf_agent *agent, const struct ocf_action *action,

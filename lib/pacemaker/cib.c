@@ -205,11 +205,10 @@ int cib_is_monitor_lost(const char *node, const char *resource, int64_t interval
                         struct deadline deadline, bool *is_lost)
 {
     /* If the first result was degraded, a pending entry (status -1) outlives the cancellation. */
-    cleanup_free char *path =
-        xasprintf("//node_state[@uname='%s']//" CURRENT_FAILURE
-                  "[@rc-code=190 or @rc-code=191][@interval=%" PRId64 "]"
-                  "[not(@operation_key = ../lrm_rsc_op[@op-status!=-1]/@id)]",
-                  node, resource, resource, interval_ms);
+    cleanup_free char *path = xasprintf("//node_state[@uname='%s']//" CURRENT_FAILURE
+                                        "[@rc-code=190 or @rc-code=191][@interval=%" PRId64 "]"
+                                        "[not(@operation_key = ../lrm_rsc_op[@op-status!=-1]/@id)]",
+                                        node, resource, resource, interval_ms);
 
     return has_history_entry(path, deadline, is_lost);
 }

@@ -62,20 +62,20 @@ const char *tool_failure(void);
  * alone after an error.
  */
 [[nodiscard]] int cib_is_monitor_lost(const char *node, const char *resource, int64_t interval_ms,
-                        struct deadline deadline, bool *is_lost);
+                                      struct deadline deadline, bool *is_lost);
 
 /*
  * Finds the probes that have found a resource running, and are on record as its last failure with
  * no action since. Appends the node and the call ID of each to the two lists.
  */
-[[nodiscard]] int cib_find_probes(const char *resource, struct deadline deadline, struct strlist *nodes,
-                    struct strlist *calls);
+[[nodiscard]] int cib_find_probes(const char *resource, struct deadline deadline,
+                                  struct strlist *nodes, struct strlist *calls);
 /*
  * Determines whether a node has such a probe, and its call ID in the permanent attribute `mark`.
  * *is_marked is left alone after an error.
  */
 [[nodiscard]] int cib_is_probe_marked(const char *node, const char *resource, const char *mark,
-                        struct deadline deadline, bool *is_marked);
+                                      struct deadline deadline, bool *is_marked);
 
 /* Deletes a meta attribute from the clone of a primitive, and from everything in that clone. */
 [[nodiscard]] int cib_delete_meta(const char *resource, const char *name, struct deadline deadline);

@@ -28,8 +28,8 @@ void tool_set_failure(const char *text);
  * is "--all", "--node=NAME", or NULL for the local node. Returns 0, an error of run_tool(), or
  * -EBADMSG.
  */
-int attrd_query(const char *scope, const char *name, struct deadline deadline,
-                struct strlist *values);
+[[nodiscard]] int attrd_query(const char *scope, const char *name, struct deadline deadline,
+                              struct strlist *values);
 
 /* Returns the path or name by which redis-ha-cib is run. */
 const char *effective_program(void);

@@ -22,8 +22,8 @@ static const struct memory_hierarchy {
     const char *marker; /* This precedes the group's path in /proc/PID/cgroup. */
     const char *root, *limit_file;
     const char *throttle_file; /* Above this limit, processes are slowed down. It may be NULL. */
-    const char *usage_key;     /* This line of memory.stat counts memory that cannot be reclaimed. */
-    const char *events_file;   /* It has the line "oom_kill". */
+    const char *usage_key;   /* This line of memory.stat counts memory that cannot be reclaimed. */
+    const char *events_file; /* It has the line "oom_kill". */
 } hierarchies[] = {
     {":memory:", "/sys/fs/cgroup/memory", "memory.limit_in_bytes", nullptr, "total_rss ",
      "memory.oom_control"},

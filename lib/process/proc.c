@@ -59,7 +59,8 @@ static int read_stat(pid_t pid, struct stat_line *line)
         sscanf(fields,
                ") %c %*s %*s %*s %*s %*s %lu %*s %*s %ld %*s %*s %*s %*s %*s %*s %*s %ld %*s "
                "%" SCNu64,
-               &line->state, &line->flags, &line->major_faults, &line->threads, &line->start_ticks) != 5)
+               &line->state, &line->flags, &line->major_faults, &line->threads,
+               &line->start_ticks) != 5)
         return -EPROTO;
     return line->state == 'Z' || line->state == 'X' ? -ESRCH : 0;
 }

@@ -194,7 +194,11 @@ static void input_ready(void *data)
 
 int main(int argc, char **argv)
 {
-    static const struct cpg_group_events cpg_group_events = {.up = group_up, .down = group_down, .ring = group_ring, .members = group_members, .message = group_message};
+    static const struct cpg_group_events cpg_group_events = {.up = group_up,
+                                                             .down = group_down,
+                                                             .ring = group_ring,
+                                                             .members = group_members,
+                                                             .message = group_message};
     static const struct quorum_events quorum_events = {.change = quorum_change,
                                                        .unknown = quorum_unknown};
     static const struct attr_manager_events attr_events = {attributes_down, attribute_written};

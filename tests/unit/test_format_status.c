@@ -22,7 +22,11 @@
     VALUE(" server=6002", oom.server_s, 6002), \
     VALUE(" epoch=6003", oom.server_epoch, 6003), \
     VALUE(" fork=6004", oom.fork_s, 6004), \
-    VALUE(" sync=6005", oom.sync_s, 6005)
+    VALUE(" sync=6005", oom.sync_s, 6005), \
+    VALUE(" stall=6007", oom.stall_s, 6007), \
+    VALUE(" stalled=1", oom.is_stalled, true), \
+    OR("", oom.is_stalled, false), \
+    VALUE(" swapped=6008", oom.swapped, 6008)
 
 #define LOST_LINE(loss) \
     VALUE("\nlost since=6101", loss.since_s, 6101), \
@@ -231,6 +235,7 @@ static const struct piece display_sample[] = {
     VALUE(" gate-wait=2205", gate_wait_ms, 2205),
     VALUE(" loss=2291", loss.percent, 2291),
     VALUE(" loss-at=2292", loss.suspect, 2292),
+    VALUE(" repairs=2293", failing_repairs, 2293),
     FIXED("\npromotion"),
     VALUE(" epoch=2010", promotion.epoch, 2010),
     VALUE(" time=2011", promotion.unix_s, 2011),
@@ -374,6 +379,7 @@ static const struct piece report_sample[] = {
     BOOLEAN(" last-copy=", nodes[0].is_last_copy),
     VALUE(" set-aside=3102", nodes[0].set_aside_epoch, 3102),
     VALUE(" damaged=3201", nodes[0].damaged, 3201),
+    VALUE(" repairs=3294", nodes[0].failing_repairs, 3294),
     VALUE(" load-done=3292", nodes[0].progress.done, 3292),
     VALUE(" load-total=3293", nodes[0].progress.total, 3293),
     FIXED("\ndataset"),

@@ -86,7 +86,8 @@ static int setup(void **state)
         timer = loop_timer_new(loop, poll_sentinel, &feed);
     }
     feed = (struct feed){.poll_timer = timer, .is_connected = true, .is_introduced = true};
-    feed.context = (struct ocf_context){.instance = "sentinel", .node = "n1", .run_dir = "/none", .state_dir = "/none"};
+    feed.context = (struct ocf_context){
+        .instance = "sentinel", .node = "n1", .run_dir = "/none", .state_dir = "/none"};
     feed.params.master_name = "mymaster";
     feed.server = (struct sentinel_server){
         .context = &feed.context, .params = &feed.params, .redis = "redis"};

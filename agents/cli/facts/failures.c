@@ -235,9 +235,9 @@ struct facts_failure failed_actions_current(const struct cluster_status *cluster
 {
     int interval_ms = degraded_interval_ms(cluster, resource, node);
     const char *reason = monitor_reason(actions, resource, node, interval_ms);
-    struct facts_failure current = {
-        .is_degraded = interval_ms > 0 && !str_starts(reason, LAST_FAILURE_TAG),
-        .interval_s = (interval_ms + 999) / 1000};
+    struct facts_failure current = {.is_degraded =
+                                        interval_ms > 0 && !str_starts(reason, LAST_FAILURE_TAG),
+                                    .interval_s = (interval_ms + 999) / 1000};
     const struct failed_action *failure = find_unresolved(cluster, actions, resource, node);
 
     if (current.is_degraded) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Reports what the kernel kills or stalls for lack of memory, and checks that maxmemory prevents it.
+ * Reports what the kernel kills or stalls for lack of memory, and checks that maxmemory prevents
+ * it.
  */
 #include "agents/cli/rules/private.h"
 

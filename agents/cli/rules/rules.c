@@ -16,15 +16,16 @@ static rule_fn *const cluster_rules[] = {
 };
 
 static node_rule_fn *const node_rules[] = {
-    rule_server_absent, rule_replication, rule_lag,           rule_server_degraded, rule_acl,
-    rule_config_drift,  rule_differences, rule_haproxy,       rule_sentinel,        rule_durability,
-    rule_replica_gate,  rule_lost_files,  rule_out_of_memory, rule_storage,         rule_not_set_up,
-    rule_failing_repairs, rule_memory_stall,
+    rule_server_absent, rule_replication,  rule_lag,          rule_server_degraded,
+    rule_acl,           rule_config_drift, rule_differences,  rule_haproxy,
+    rule_sentinel,      rule_durability,   rule_replica_gate, rule_lost_files,
+    rule_out_of_memory, rule_storage,      rule_not_set_up,   rule_failing_repairs,
+    rule_memory_stall,
 };
 
-static node_rule_fn *const proxy_rules[] = {rule_proxy_absent, rule_proxy_heartbeats,
-                                            rule_haproxy,      rule_sentinel,
-                                            rule_storage,      rule_not_set_up, rule_failing_repairs};
+static node_rule_fn *const proxy_rules[] = {
+    rule_proxy_absent, rule_proxy_heartbeats, rule_haproxy,        rule_sentinel,
+    rule_storage,      rule_not_set_up,       rule_failing_repairs};
 
 /* These depend on whether anything else was found. */
 static rule_fn *const final_rules[] = {rule_no_primary, rule_recent_promotion};

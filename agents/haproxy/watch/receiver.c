@@ -230,7 +230,8 @@ void receiver_set_outdone(struct receiver *receiver, bool is_outdone)
 struct receiver *receiver_open(struct loop *loop, const struct ocf_context *context,
                                const struct haproxy_params *params, struct attr_manager *attributes)
 {
-    static const struct cpg_group_events events = {.message = on_message, .members = on_membership, .dropped = repeat_receipts};
+    static const struct cpg_group_events events = {
+        .message = on_message, .members = on_membership, .dropped = repeat_receipts};
     struct receiver *receiver = xcalloc(1, sizeof(*receiver));
     cleanup_free struct backends *saved = backends_load(context->run_dir);
 

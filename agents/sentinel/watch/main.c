@@ -78,9 +78,9 @@ struct feed {
     struct strlist protected_names; /* What forbid_demotion() has sent on this connection. */
 
     size_t peer_count;
-    struct peer peers[NODES_MAX]; /* One for each other node in the CPG group. */
+    struct peer peers[NODES_MAX];               /* One for each other node in the CPG group. */
     struct repair surplus_peers, stale_address; /* Each of these is removed by a reset. */
-    bool is_introduced;           /* Our introduction has been sent. */
+    bool is_introduced;                         /* Our introduction has been sent. */
 
     int64_t probe_ms; /* When the last probe began. */
     int failed_probes;
@@ -721,7 +721,8 @@ static void on_message(void *data, struct cpg_group_member from, const void *byt
 
 static int feed_open(void *data)
 {
-    static const struct cpg_group_events events = {.message = on_message, .members = on_membership, .dropped = on_dropped};
+    static const struct cpg_group_events events = {
+        .message = on_message, .members = on_membership, .dropped = on_dropped};
     struct feed *feed = data;
     int rc = helper_serve_pings(feed->loop, &feed->context);
 

@@ -260,8 +260,11 @@ static void on_down(void *data, int rc)
 struct vrrp_group *vrrp_group_open(struct loop *loop, const struct keepalived *keepalived,
                                    struct vrrp_view *view, loop_fn on_change, void *data)
 {
-    static const struct cpg_group_events events = {
-        .up = on_up, .down = on_down, .members = on_members, .message = on_message, .dropped = on_dropped};
+    static const struct cpg_group_events events = {.up = on_up,
+                                                   .down = on_down,
+                                                   .members = on_members,
+                                                   .message = on_message,
+                                                   .dropped = on_dropped};
     struct vrrp_group *group = xcalloc(1, sizeof(*group));
     cleanup_free char *name = xasprintf("redis-ha-3/vrrp/%s", keepalived->router.ip);
 

@@ -111,7 +111,8 @@ int cli_prepare_reload(const struct cli_args *args)
         return cli_refuse("the cluster has no Redis, Sentinel or HAProxy resource%s.",
                           id ? text_format(" '%s'", id) : "");
     /* The probes of a cleanup may still be to come. A cluster that stays busy is no obstacle. */
-    (void)run_pacemaker_tool((const char *const[]){"crm_resource", "--wait", "--timeout=8", nullptr});
+    (void)run_pacemaker_tool(
+        (const char *const[]){"crm_resource", "--wait", "--timeout=8", nullptr});
     problem = prepare_reload((const char *const *)ids.item, deadline_in(WAIT_MS));
     if (problem)
         return cli_refuse("%s. A changed parameter may cause a restart.", problem);

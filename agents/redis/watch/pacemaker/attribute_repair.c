@@ -34,8 +34,8 @@ struct attribute_repair {
     struct attr_manager *manager;
     struct loop_timer *timer;
     struct worker *worker;
-    struct deadline at_risk;       /* The CIB is read frequently until this time. */
-    bool has_loss;                 /* The previous read found a lost attribute. */
+    struct deadline at_risk; /* The CIB is read frequently until this time. */
+    bool has_loss;           /* The previous read found a lost attribute. */
     struct repair attempts;
     struct attr_readback readback; /* This belongs to the thread while it runs. */
     bool lacks_history;            /* So does this. */

@@ -15,7 +15,7 @@
 /* Redis has reaped even a large fork within this time after the kill. */
 constexpr int REAP_MS = 3000;
 constexpr int LOCATE_MS = 3000; /* The interval at which a move to another cgroup is looked for. */
-constexpr int STALL_MS = 1000; /* A shorter silence is no stall, and a shorter relief ends none. */
+constexpr int STALL_MS = 1000;  /* A shorter silence is no stall, and a shorter relief ends none. */
 constexpr int64_t SWAPPED_MIN = 32 << 20; /* In bytes. Idle pages of an empty server are fewer. */
 
 struct oom_monitor {

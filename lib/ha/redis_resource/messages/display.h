@@ -136,7 +136,7 @@ struct display_record {
     struct file_loss file_loss;
     struct packet_loss loss;
     uint32_t failing_repairs; /* See repairs_failing() */
-    int max_clients; /* The maxclients of the server, or 0 if unknown */
+    int max_clients;          /* The maxclients of the server, or 0 if unknown */
     /* While its gate cannot acknowledge writes, how long clients had waited at first; else 0 */
     uint32_t gate_wait_ms;
     struct protocol_diagnostics diagnostics;

@@ -163,7 +163,7 @@ struct report_node {
     struct load_progress progress;
     struct upstream_status upstream, tested; /* See struct display_record. */
     uint64_t set_aside_epoch, damaged;       /* See struct display_record. */
-    uint32_t failing_repairs; /* See repairs_failing(). */
+    uint32_t failing_repairs;                /* See repairs_failing(). */
     struct oom_kills oom;
     struct file_loss file_loss;
     bool lacks_aof; /* The epoch is durable, and the server cannot put a write on its disk. */

@@ -14,7 +14,7 @@ struct oom_kills {
     uint64_t limit; /* The memory that Redis had at the last event, in bytes, or 0. */
     uint64_t server_s, server_epoch;
     uint64_t fork_s;
-    uint64_t sync_s; /* A replica had asked for a full sync when this fork was killed. */
+    uint64_t sync_s;  /* A replica had asked for a full sync when this fork was killed. */
     uint64_t stall_s; /* The server did not respond, and was waiting for memory. */
     bool is_stalled;  /* It still does. */
     uint64_t swapped; /* The bytes of it that are in swap now, unless they are few. */
