@@ -73,7 +73,7 @@ class Agent:
             "OCF_RESOURCE_INSTANCE": self.instance,
             "OCF_RA_VERSION_MAJOR": "1",
             "OCF_RA_VERSION_MINOR": "1",
-            "OCF_CHECK_LEVEL": str(level),
+            **({} if level is None else {"OCF_CHECK_LEVEL": str(level)}),
             "OCF_RESKEY_CRM_meta_timeout": str(timeout_ms),
             **({} if interval is None else {"OCF_RESKEY_CRM_meta_interval": str(interval)}),
             **{f"OCF_RESKEY_{key}": str(value) for key, value in values.items()},
@@ -81,7 +81,7 @@ class Agent:
             **extra,
         }
 
-    def begin(self, action, *, level=0, interval=None, timeout_ms=20000, extra=(), **params):
+    def begin(self, action, *, level=None, interval=None, timeout_ms=20000, extra=(), **params):
         """Starts the action in the background, and returns the process for finish()."""
         return subprocess.Popen(
             [*self.inside, agent_path(self.name), action],
