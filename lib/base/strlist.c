@@ -70,6 +70,17 @@ bool strlist_contains(const struct strlist *list, const char *string)
     return false;
 }
 
+static int compare_items(const void *a, const void *b)
+{
+    return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+void strlist_sort(struct strlist *list)
+{
+    if (list->count)
+        qsort(list->item, list->count, sizeof(*list->item), compare_items);
+}
+
 char *strlist_join(const char *const *items, const char *separator, const char *last_separator)
 {
     size_t size = strlen(last_separator) + 1;

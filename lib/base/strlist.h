@@ -27,6 +27,8 @@ void strlist_clear(struct strlist *list);
 void strlist_wipe(struct strlist *list);
 #define cleanup_secrets __attribute__((cleanup(strlist_wipe)))
 bool strlist_contains(const struct strlist *list, const char *string);
+/* Sorts the strings in the order of strcmp(). */
+void strlist_sort(struct strlist *list);
 
 /*
  * Joins a NULL-terminated array, which may itself be NULL. `last_separator` precedes the last item,

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Fixtures for the HAProxy agent's tests: a resource with its configuration, and an echo server."""
 
+import csv
 import os
 import signal
 import socket
@@ -75,14 +76,16 @@ class Proxy:
             + "\n".join((LISTEN.format(name="main", port=self.port, server=server, check=check), *listens))
         )
 
-    def write_example(self):
-        """Writes the example's configuration, with this test's paths and ports."""
+    def write_example(self, replication=None):
+        """Writes the example's configuration, with this test's paths and ports. `replication` is a host and a port."""
+        self.read_port = self.pick_port()
         example = ocf.TOP / "crm-examples/three-nodes"
         text = (example / "haproxy.cfg").read_text()
         for old, new in (
             ("/run/haproxy/admin.sock", self.socket),
             (":::6380 v4v6 transparent", f"127.0.0.1:{self.port}"),
-            (":::6381 v4v6 transparent", f"127.0.0.1:{self.pick_port()}"),
+            (":::6381 v4v6 transparent", f"127.0.0.1:{self.read_port}"),
+            (":::6383 v4v6 transparent", "%s:%d" % (replication or ("127.0.0.1", self.pick_port()))),
         ):
             assert old in text
             text = text.replace(old, str(new))
@@ -117,6 +120,11 @@ class Proxy:
             client.connect(str(self.socket))
             client.sendall(command.encode() + b"\n")
             return b"".join(iter(lambda: client.recv(65536), b"")).decode()
+
+    def servers(self, backend):
+        """Returns the statistics of a backend's servers, by their names."""
+        rows = csv.DictReader(self.send_command("show stat").removeprefix("# ").splitlines())
+        return {row["svname"]: row for row in rows if row["pxname"] == backend and row["type"] == "2"}
 
     @property
     def worker(self):
@@ -163,9 +171,11 @@ class Watch:
         self.proxy, self.until, directory = proxy, until, proxy.file.parent
         (directory / "cib.xml").write_text(WATCH_CIB.format(haproxy=proxy.agent.instance, mode=mode))
         (proxy.agent.run_dir / "watch.params").write_text(f"config {proxy.file}\n")
+        self.epoch = 0
         self.log = directory / "watch.log"
         with open(self.log, "w") as log:
             self.process = spawn(
+                *proxy.agent.inside,
                 ocf.resident_path("haproxy/haproxy-watch"),
                 proxy.agent.instance,
                 "n1",
@@ -176,6 +186,26 @@ class Watch:
 
     def has_logged(self, text):
         return text in self.log.read_text()
+
+    def route(self, ports, state="open", stale=None, waits=True):
+        """Sends a route for the resource `redis`. `ports` has that of each node's server, and the primary's first."""
+        self.epoch += 1
+        lines = [f"redis-ha-route 1 resource=redis epoch={self.epoch} serial=1 state={state}"]
+        for node, port in ports.items():
+            role = "replica" if len(lines) > 1 else "primary"
+            lines.append(f"{role} node={node} host=127.0.0.1 port={port} stale={int(node == stale)}")
+
+        def is_applied():
+            with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as relay, suppress(OSError):
+                relay.sendto("\n".join(lines).encode(), str(self.proxy.agent.run_dir / "relay.sock"))
+                return not waits or self.has_logged(f"route applied: {state}, epoch {self.epoch};")
+
+        def has_servers():
+            with suppress(ConnectionError):
+                return self.has_logged("Reloaded HAProxy") and self.proxy.servers("writes").keys() == ports.keys()
+
+        self.until(is_applied, "the route is applied")
+        self.until(has_servers, "HAProxy has been reloaded with the servers")
 
     def kill(self, pid, signal=signal.SIGKILL):
         """Sends the signal and waits until HAProxy has been restarted."""

@@ -53,8 +53,7 @@ def without(text, *headers):
 def example(proxy):
     """Starts HAProxy with the example's configuration, and returns its text."""
     proxy.write_example()
-    text = proxy.file.read_text().replace(":::6383 v4v6 transparent", f"127.0.0.1:{proxy.pick_port()}")
-    proxy.file.write_text(text)
+    text = proxy.file.read_text()
     proxy.agent.params["backend"] = "primary-in-sight"
     proxy.agent.must("start")
     return text

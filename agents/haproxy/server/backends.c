@@ -29,6 +29,9 @@ constexpr int LOCK_POLL_MS = 2;
     "    tcp-request content lua.redis-ha-hold\n"                                                  \
     ".endif\n"
 
+/* This matches the port from which other sites replicate, by its number or its name in `setup`. */
+#define IS_REPLICATION "{ dst_port 6383 } || { fe_name -m end replication-port }"
+
 static const struct {
     const char *keyword, *rules;
 } kinds[] = {
@@ -201,6 +204,26 @@ static void format_route(const struct route *route, struct strlist *lines)
     strlist_add(lines, xasprintf(ROUTE_COMMENT "%s\n", message));
 }
 
+/*
+ * The full sync of Redis 8 opens a second connection, as does Valkey's dual-channel replication, and
+ * fails unless both reach the same server. So replication goes to the first usable server by name.
+ * Unlike a hash of the source, that also holds behind NAT, and across the nodes of a load balancer.
+ */
+static void format_replication_rules(const struct route *route, struct strlist *lines)
+{
+    cleanup_strlist struct strlist names = {};
+
+    for (size_t i = 0; i < route->count; i++) {
+        char *name = backend_server_name(&route->server[i]);
+
+        if (name)
+            strlist_add(&names, name);
+    }
+    strlist_sort(&names);
+    for (size_t i = 0; i < names.count; i++)
+        strlist_add(lines, xasprintf("    use-server %s if " IS_REPLICATION "\n", names.item[i]));
+}
+
 static void format_backend(const struct backend *backend, const struct route *route,
                            struct strlist *lines)
 {
@@ -209,6 +232,8 @@ static void format_backend(const struct backend *backend, const struct route *ro
     strlist_add(lines, xasprintf("\nbackend %s from %s:%s:%s\n%s", backend->name, backend->name,
                                  kinds[backend->kind].keyword, backend->resource,
                                  kinds[backend->kind].rules));
+    if (route && backend->kind == BACKEND_REPLICAS)
+        format_replication_rules(route, lines);
     before = lines->count;
     for (size_t i = 0; route && i < route->count; i++) {
         const struct route_server *server = &route->server[i];

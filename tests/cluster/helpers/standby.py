@@ -197,9 +197,9 @@ class Writers:
         writes = sorted(self.writes, key=lambda write: write[0])
         return [late[0] - early[0] for early, late in zip(writes, writes[1:]) if early[1] is not late[1]]
 
-    def assert_all_are_on(self, site):
+    def assert_all_are_on(self, site, port=None):
         acknowledged = {str(number) for _, _, number in list(self.writes)}
-        with self._connect(site) as connection:
+        with connect(site, (site.address, port)) if port else self._connect(site) as connection:
             assert not acknowledged - set(connection.call("SMEMBERS", "written"))
 
 

@@ -259,6 +259,33 @@ def test_a_smaller_loss_of_the_upstream_is_copied(standby, old):
     run(standby, TAKE_OVER)
 
 
+def test_an_upstream_behind_a_balancing_proxy_is_copied(cluster, old, tmp_path):
+    """Redis 8 would open a second connection for its full sync, which the proxy sends to the other replica."""
+
+    def rdb_channel():
+        return {cluster.redis(name, "CONFIG", "GET", "repl-rdb-channel") for name in cluster.names}
+
+    host, config, before = cluster.lab.client.address, tmp_path / "haproxy.cfg", rdb_channel()
+    config.write_text(f"listen all\n bind :7000\n balance roundrobin\n server a {host}:7001\n server b {host}:7002\n")
+    options = ("--replicaof", host, old.port, "--masterauth", OLD_PASSWORD, "--repl-diskless-sync-delay", 0)
+    with (
+        PlainServer(cluster.lab, tmp_path, *options, port=7001) as first,
+        PlainServer(cluster.lab, tmp_path, *options, port=7002) as second,
+        cluster.lab.client.popen(["haproxy", "-db", "-n", "100", "-f", str(config)]) as proxy,
+    ):
+        try:
+            cluster.wait(
+                lambda: {each.info("master_link_status") for each in (first, second)} == {"up"}, 60, "both replicate"
+            )
+            follow(cluster, f"{host}:7000")
+            wait_value(cluster, "origin", "upstream")
+            assert all(not value.endswith("yes") for value in rdb_channel())
+        finally:
+            proxy.kill()
+    run(cluster, "redis-ha take-over --force --yes")
+    cluster.wait(lambda: rdb_channel() == before, 30, "full syncs within the cluster are as before")
+
+
 def test_a_lag_is_reported_and_stops_no_writes(standby, old):
     for name in standby.names:
         standby.redis(name, "CLIENT", "PAUSE", 60_000, "WRITE")

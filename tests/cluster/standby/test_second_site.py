@@ -47,7 +47,12 @@ def _sites(request, pytestconfig):
             for site in (a, b):
                 add_standby_user(site)
                 share_password(site, STANDBY_PASSWORD, STANDBY_USER)
-            run_line(b, *commands(RUNBOOK, "Set up the standby"))
+            with Writers(a) as writers:
+                writers.wait_writes(a)
+                run_line(b, *commands(RUNBOOK, "Set up the standby"))
+                writers.wait_writes(a)
+            assert_replicates(a, b, "after the first full sync")
+            writers.assert_all_are_on(b, READ_PORT)
             yield a, b
 
 

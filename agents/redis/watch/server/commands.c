@@ -183,6 +183,14 @@ static void set_repl_timeout(struct commands *commands, int minimum_s)
     commands_config_set(commands, "repl-timeout", value);
 }
 
+/* Since Redis 8.0, a full sync has a second connection. Other servers reject this setting. */
+static void allow_rdb_channel(struct commands *commands, bool is_allowed)
+{
+    bool is_off = redis_conf_equals(commands->watch->server.conf, "repl-rdb-channel", "no");
+
+    commands_config_set(commands, "repl-rdb-channel", is_allowed && !is_off ? "yes" : "no");
+}
+
 static void use_upstream_settings(struct commands *commands)
 {
     const struct upstream_status *status = &commands->watch->history.display.upstream;
@@ -191,6 +199,8 @@ static void use_upstream_settings(struct commands *commands)
     set_login(commands, SETTINGS_UPSTREAM, login->replication_username,
               status->needs_password ? login->replication_password : nullptr);
     set_repl_timeout(commands, MAX(REPL_TIMEOUT_S, PINGS_TO_TIMEOUT * status->ping_period_s));
+    /* The address of a replica may be a proxy that sends each connection to another one. */
+    allow_rdb_channel(commands, status->is_primary);
 }
 
 static void restore_own_settings(struct commands *commands)
@@ -201,6 +211,7 @@ static void restore_own_settings(struct commands *commands)
         return;
     set_login(commands, SETTINGS_OWN, own->replication_username, own->replication_password);
     set_repl_timeout(commands, 0);
+    allow_rdb_channel(commands, true);
 }
 
 /* ---- Orders ---- */
