@@ -59,18 +59,18 @@ static void only_connections_of_haproxy_are_reset(void **state)
     server = accept(listener, (struct sockaddr *)&address, &size);
     reply = worker_reply(server, ntohs(address.sin_port));
 
-    assert_int_equal(sessions_disconnect(&haproxy, &to_disconnect, reply), 0);
+    assert_int_equal(sessions_reset_clients(&haproxy, &to_disconnect, reply), 0);
     assert_false(is_reset(client));
     dup2(ours, STDERR_FILENO);
-    count = sessions_disconnect(&haproxy, &to_disconnect, reply);
+    count = sessions_reset_clients(&haproxy, &to_disconnect, reply);
     dup2(error, STDERR_FILENO);
     assert_true(count == 1 ? is_reset(client)
                            : count <= 0); /* Valgrind does not support pidfd_getfd. */
 }
 
 /*
- * The samples come from HAProxy 2.6, 2.4 and 3.0. Of the two sessions from 3.0, the first is stuck
- * and the second is still sending a reply.
+ * The samples come from HAProxy 2.6, 2.4, 3.0 and 3.5. Of the two sessions from 3.0, the first is
+ * stuck and the second is still sending a reply.
  */
 static void clients_of_the_previous_primary_are_found(void **state)
 {
@@ -89,7 +89,11 @@ static void clients_of_the_previous_primary_are_found(void **state)
         "0x6: proto=tcpv4 src=192.0.2.9:6 fe=w be=w srv=n1 ts=00 scf=[8,14200h,fd=18,rex=,wex=] "
         "scb=[10,30005h,fd=-1,rex=,wex=] exp=0s rc=1 c_exp=\n"
         "0x7: proto=tcpv4 src=192.0.2.9:7 fe=w be=w srv=n1 ts=00 scf=[8,14200h,fd=19,rex=,wex=59s] "
-        "scb=[10,30005h,fd=-1,rex=,wex=] exp=59s rc=0 c_exp=\n";
+        "scb=[10,30005h,fd=-1,rex=,wex=] exp=59s rc=0 c_exp=\n"
+        "0x8: proto=tcpv4 src=192.0.2.9:8 fe=w be=w srv=n1 ts=00 scf=[8,200h,fd=1/20,rex=1d,wex=] "
+        "scb=[8,1h,fd=1/21,rex=1d,wex=] exp=1d rc=0 c_exp=\n"
+        "0x9: proto=tcpv4 src=192.0.2.9:9 fe=w be=w srv=n1 ts=00 scf=[8,200h,fd=2/-1,rex=,wex=] "
+        "scb=[8,1h,fd=2/22,rex=1d,wex=] exp=1d rc=0 c_exp=\n";
     char *names[] = {"w/n1", "r/n1", nullptr};
     const struct strlist to_disconnect = {.count = 2, .item = names};
     char *rest = sessions;
@@ -105,6 +109,9 @@ static void clients_of_the_previous_primary_are_found(void **state)
     assert_string_equal(client.address, "2001:db8::9:5");
     assert_true(sessions_next_client(&rest, &to_disconnect, &client));
     assert_int_equal(client.fd, 18);
+    assert_true(sessions_next_client(&rest, &to_disconnect, &client));
+    assert_int_equal(client.fd, 20);
+    assert_int_equal(client.server_fd, 21);
     assert_false(sessions_next_client(&rest, &to_disconnect, &client));
 }
 

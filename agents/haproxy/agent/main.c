@@ -11,6 +11,7 @@
 #include "agents/haproxy/server/lifecycle.h"
 #include "agents/haproxy/server/ports.h"
 #include "agents/haproxy/server/proxy.h"
+#include "agents/haproxy/server/stats.h"
 #include "agents/haproxy/server/status.h"
 #include "lib/base/log.h"
 #include "lib/ha/findings/findings.h"
@@ -232,13 +233,17 @@ static enum ocf_exit poll_and_publish(struct haproxy_server *server)
     struct deadline deadline = deadline_min(server->context->deadline, deadline_in(RESPONSE_MS));
     cleanup_free char *name = xasprintf("%s-status", server->context->instance);
     cleanup_strlist struct strlist written = {};
-    int rc;
+    int rc = 0, previous;
 
     state_file_read_pairs(server->context->run_dir, ATTRIBUTES_FILE, &written);
-    do
+    do {
+        previous = rc;
         rc = haproxy_poll(server, deadline, strlist_lookup(&written, name));
-    while (rc && rc != -ETIMEDOUT && deadline_sleep(deadline, POLL_MS));
+    } while (rc && rc != -ETIMEDOUT && deadline_sleep(deadline, POLL_MS));
     publish_status(server, rc ? "down" : server->status);
+    /* The last attempt may have had no time left. */
+    if (rc == -EINVAL || (rc && previous == -EINVAL))
+        return ocf_fail(OCF_ERR_GENERIC, HAPROXY_STAT_UNKNOWN);
     if (rc)
         return ocf_fail(OCF_ERR_GENERIC, "HAProxy (PID %d) does not respond on %s: %s",
                         (int)server->process.pid, server->socket,
@@ -296,6 +301,8 @@ static enum ocf_exit report_degradation(const struct haproxy_server *server)
     if (context->in_cluster && !context->is_probe && !helper_is_running(context))
         return ocf_fail(OCF_DEGRADED, "haproxy-watch does not start; see %s/watch.log",
                         context->run_dir);
+    if (diagnostics.disobeyed)
+        return ocf_fail(OCF_DEGRADED, "%s", diagnostics.disobeyed);
     /* The status stays "up", because moving the virtual IP would disconnect all clients. */
     if (server->limit) {
         cleanup_free char *limit = xasprintf("%d", server->limit);

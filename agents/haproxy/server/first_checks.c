@@ -180,7 +180,7 @@ static int execute(const struct step *step, const struct haproxy_server *server)
 {
     cleanup_free char *changes = strlist_join((const char *const *)step->commands.item, "", "");
     cleanup_free char *commands =
-        xasprintf("%sshow info%s", changes, step->to_disconnect.count ? ";show sess" : "");
+        xasprintf("%sshow info%s", changes, step->to_disconnect.count ? SESSIONS_QUERY : "");
     cleanup_free char *reply = nullptr;
     int rc;
 

@@ -45,7 +45,7 @@ char *haproxy_socket(const struct ocf_context *context);
 /*
  * Queries HAProxy's state. `last` is the previous status or NULL; "degraded" persists until a new
  * worker's health checks have results. Returns 0, -EAGAIN if HAProxy is stopping, or an error of
- * haproxy_request().
+ * haproxy_request() or haproxy_stat_read().
  */
 [[nodiscard]] int haproxy_poll(struct haproxy_server *server, struct deadline deadline,
                                const char *last);

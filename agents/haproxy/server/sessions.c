@@ -10,13 +10,18 @@
 #include "lib/process/connections.h"
 #include <errno.h>
 #include <string.h>
+#include <sys/param.h>
 
 constexpr int REQUEST_MS = 1000;
-constexpr int STATE_CLOSED = 10; /* SC_ST_CLO in HAProxy's include/haproxy/stconn-t.h. */
+constexpr int NOTICE_MS = 100; /* HAProxy has this long to end the sessions that were reset. */
+constexpr int POLL_MS = 2;
+constexpr int COUNT_MAX = 1000000; /* No worker has more sessions to report. */
+constexpr int STATE_CLOSED = 10;   /* SC_ST_CLO in HAProxy's include/haproxy/stconn-t.h. */
 
 /* ---- The newest worker ---- */
 
-static bool is_assigned_to(const char *session, const struct strlist *servers)
+/* Returns the entry of `servers` to which the session is assigned, or NULL. */
+static const char *find_assignment(const char *session, const struct strlist *servers)
 {
     for (size_t i = 0; i < servers->count; i++) {
         int backend = (int)strcspn(servers->item[i], "/");
@@ -24,9 +29,21 @@ static bool is_assigned_to(const char *session, const struct strlist *servers)
                                                 servers->item[i] + backend + 1);
 
         if (strstr(session, assigned))
-            return true;
+            return servers->item[i];
     }
-    return false;
+    return nullptr;
+}
+
+/* Returns the first descriptor in the text, or -1. Since 3.5, a thread group precedes it: "1/11".
+ */
+static int read_descriptor(const char *text)
+{
+    const char *field = strstr(text, "h,fd=");
+    int fd;
+
+    if (field && (sscanf(field, "h,fd=%*u/%d", &fd) == 1 || sscanf(field, "h,fd=%d", &fd) == 1))
+        return fd;
+    return -1;
 }
 
 /*
@@ -64,9 +81,10 @@ static bool read_client(const char *session, const struct strlist *servers,
         return false;
     if (sscanf(source, " src=%63s", client->address) != 1)
         return false;
-    if (sscanf(client_side, "h,fd=%d", &client->fd) != 1 || client->fd < 0)
-        return false;
-    return is_assigned_to(session, servers) && !is_finishing(client_side, server_side);
+    client->fd = read_descriptor(client_side);
+    client->server_fd = read_descriptor(server_side);
+    client->server = find_assignment(session, servers);
+    return client->fd >= 0 && client->server && !is_finishing(client_side, server_side);
 }
 
 bool sessions_next_client(char **sessions, const struct strlist *servers,
@@ -78,6 +96,70 @@ bool sessions_next_client(char **sessions, const struct strlist *servers,
         if (read_client(session, servers, client))
             return true;
     return false;
+}
+
+/*
+ * If a client has given up on a lost server, HAProxy only waits for the reply, and heeds neither a
+ * reset of the client nor `shutdown sessions`.
+ */
+static int reset_server_side(pid_t worker, const struct session_client *client,
+                             const struct haproxy_stat *stat)
+{
+    for_each_row (row, stat) {
+        int port = 0;
+        cleanup_free char *name = haproxy_row_name(row);
+        cleanup_free char *host = haproxy_split_address(row->field[HAPROXY_ADDRESS], &port);
+        cleanup_free char *peer = host ? xasprintf("%s:%d", host, port) : nullptr;
+
+        if (peer && str_eq(name, client->server))
+            return connection_reset(worker, client->server_fd, peer);
+    }
+    return -ENOENT;
+}
+
+int sessions_reset_clients(const struct haproxy_server *server, const struct strlist *servers,
+                           char *reply)
+{
+    cleanup_haproxy_stat struct haproxy_stat stat = {};
+    pid_t worker = haproxy_worker_pid(reply);
+    struct session_client client;
+    int count = 0;
+
+    if (haproxy_stat_read(reply, &stat))
+        stat.count = 0;
+    /* The PID comes from the unprivileged worker, so it is verified before each reset. */
+    while (haproxy_is_ours(server, worker) && sessions_next_client(&reply, servers, &client)) {
+        int client_rc = connection_reset(worker, client.fd, client.address);
+        int server_rc = reset_server_side(worker, &client, &stat);
+
+        count += !client_rc || !server_rc;
+    }
+    return count;
+}
+
+/* Replaces *occupied by those of `servers` that have sessions. Returns their total, or -errno. */
+static int count_sessions(const char *socket, const struct strlist *servers,
+                          struct strlist *occupied)
+{
+    cleanup_haproxy_stat struct haproxy_stat stat = {};
+    cleanup_free char *reply = nullptr;
+    int rc = haproxy_request(socket, "show stat", deadline_in(REQUEST_MS), &reply), count = 0;
+
+    if (!rc)
+        rc = haproxy_stat_read(reply, &stat);
+    if (rc)
+        return rc;
+    strlist_clear(occupied);
+    for_each_row (row, &stat) {
+        cleanup_free char *name = haproxy_row_name(row);
+
+        if (!strlist_contains(servers, name) || !haproxy_row_may_have_sessions(row))
+            continue;
+        count += (int)MAX(parse_leading(row->field[HAPROXY_SESSIONS], COUNT_MAX), 1);
+        count = MIN(count, COUNT_MAX);
+        strlist_add(occupied, steal_pointer(&name));
+    }
+    return count;
 }
 
 /* Asks HAProxy to close all sessions of the servers. Returns 0 or -errno. */
@@ -97,28 +179,27 @@ static int shutdown_sessions(const char *socket, const struct strlist *servers)
 /*
  * `shutdown sessions` misses clients whose connection the server has refused: HAProxy retries those
  * a second later, up to three times, and HAProxy 2.8 to 3.1 then never close the session. So the
- * client connections are reset directly, and `shutdown sessions` is only the fallback.
+ * connections are reset first. That depends on the format of `show sess`, which is not stable.
+ * Whatever the statistics still count afterwards is left to `shutdown sessions`.
  */
 int sessions_disconnect(const struct haproxy_server *server, const struct strlist *servers,
                         char *reply)
 {
-    pid_t worker = haproxy_worker_pid(reply);
-    struct session_client client;
-    bool needs_fallback = false;
-    int count = 0, rc;
+    cleanup_strlist struct strlist occupied = {};
+    int reset_count, remaining, rc;
+    struct deadline noticed;
 
-    if (!worker)
+    if (!servers->count)
         return 0;
-    /* The PID comes from the unprivileged worker, so it is verified before each reset. */
-    while (haproxy_is_ours(server, worker) && sessions_next_client(&reply, servers, &client)) {
-        rc = connection_reset(worker, client.fd, client.address);
-        if (rc == 0)
-            count++;
-        else if (rc == -ENOSYS || rc == -EPERM)
-            needs_fallback = true;
-    }
-    rc = needs_fallback ? shutdown_sessions(server->socket, servers) : 0;
-    return rc ? rc : count;
+    reset_count = sessions_reset_clients(server, servers, reply);
+    noticed = deadline_in(reset_count ? NOTICE_MS : 0);
+    do
+        remaining = count_sessions(server->socket, servers, &occupied);
+    while (remaining > 0 && deadline_sleep(noticed, POLL_MS));
+    if (remaining < 0)
+        return remaining;
+    rc = shutdown_sessions(server->socket, &occupied);
+    return rc ? rc : reset_count + remaining;
 }
 
 /* ---- Old workers ---- */

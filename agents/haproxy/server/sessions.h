@@ -10,9 +10,14 @@
 
 /* A client's connection to HAProxy. */
 struct session_client {
-    int fd;           /* The file descriptor in HAProxy's worker. */
-    char address[64]; /* The client's ADDRESS:PORT. */
+    int fd;             /* The file descriptor in HAProxy's worker. */
+    char address[64];   /* The client's ADDRESS:PORT. */
+    int server_fd;      /* The descriptor of the connection to the server, or -1. */
+    const char *server; /* Its BACKEND/SERVER, which points into the caller's list. */
 };
+
+/* These commands follow `show info` in a request whose reply is used to disconnect clients. */
+#define SESSIONS_QUERY ";show sess;show stat"
 
 /*
  * Finds the next client in the output of `show sess` that is assigned to a BACKEND/SERVER in
@@ -23,8 +28,15 @@ bool sessions_next_client(char **sessions, const struct strlist *servers,
                           struct session_client *client);
 
 /*
- * Disconnects those clients. `reply` is the output of `show info;show sess`, and is modified.
- * Returns their number, or -errno.
+ * Resets both connections of each such client, as far as it can, and returns their number. `reply`
+ * is the output of `show info` and SESSIONS_QUERY, and is modified.
+ */
+int sessions_reset_clients(const struct haproxy_server *server, const struct strlist *servers,
+                           char *reply);
+
+/*
+ * Does the same, and has HAProxy close the sessions that the servers still have then. Returns the
+ * number of both, or -errno.
  */
 [[nodiscard]] int sessions_disconnect(const struct haproxy_server *server,
                                       const struct strlist *servers, char *reply);

@@ -49,6 +49,7 @@ struct haproxy_stat {
  * -EINVAL if it is missing or truncated. Call haproxy_stat_clear() in either case.
  */
 [[nodiscard]] int haproxy_stat_read(const char *reply, struct haproxy_stat *stat);
+#define HAPROXY_STAT_UNKNOWN "HAProxy's reply to `show stat` is not understood"
 void haproxy_stat_clear(struct haproxy_stat *stat);
 #define cleanup_haproxy_stat __attribute__((cleanup(haproxy_stat_clear)))
 #define for_each_row(cursor, stat)                                                                 \

@@ -15,9 +15,18 @@ void plan_clear(struct plan *plan)
     strlist_clear(&plan->readdress);
 }
 
+const char *plan_first_command(const struct plan *plan)
+{
+    if (plan->disable.count)
+        return plan->disable.item[0];
+    if (plan->enable.count)
+        return plan->enable.item[0];
+    return plan->readdress.count ? plan->readdress.item[0] : nullptr;
+}
+
 bool plan_is_empty(const struct plan *plan)
 {
-    return !plan->disable.count && !plan->enable.count && !plan->readdress.count;
+    return !plan_first_command(plan);
 }
 
 static bool is_in_backend(const struct haproxy_row *row, const struct backend *backend)

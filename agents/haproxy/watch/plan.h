@@ -20,6 +20,9 @@ struct plan {
 void plan_clear(struct plan *plan);
 #define cleanup_plan __attribute__((cleanup(plan_clear)))
 
+/* Returns the entry that is sent first, which points into the plan, or NULL. */
+const char *plan_first_command(const struct plan *plan);
+
 /* Returns true if the plan has no command, so that HAProxy matches the route. */
 bool plan_is_empty(const struct plan *plan);
 

@@ -29,12 +29,15 @@ struct pass {
     struct backends *backends;
     struct haproxy_stat stat;
     int disconnected;
+    int haproxy_rc; /* The result of the pass, without the errors of the saved file. */
+    char *ignored;  /* The first command of the last plan, if HAProxy has not followed. */
 };
 
 static void pass_close(struct pass *pass)
 {
     haproxy_server_close(&pass->server);
     free(pass->backends);
+    free(pass->ignored);
     haproxy_stat_clear(&pass->stat);
 }
 
@@ -52,7 +55,10 @@ static int read_state(struct pass *pass)
     if (!pass->server.worker)
         return -EAGAIN;
     haproxy_stat_clear(&pass->stat);
-    return haproxy_stat_read(reply, &pass->stat);
+    rc = haproxy_stat_read(reply, &pass->stat);
+    if (!rc)
+        obedience_observe(&pass->writer->obedience, &pass->stat);
+    return rc;
 }
 
 /* Sends two lists of commands, and disconnects the clients of some servers. Returns 0 or -errno. */
@@ -63,7 +69,7 @@ static int send_commands(struct pass *pass, const struct strlist *first,
     cleanup_free char *tail = strlist_join((const char *const *)second->item, "", "");
     /* Clients are waiting, so the same request also lists their sessions. */
     cleanup_free char *commands =
-        xasprintf("%s%sshow info%s", head, tail, to_disconnect->count ? ";show sess" : "");
+        xasprintf("%s%sshow info%s", head, tail, to_disconnect->count ? SESSIONS_QUERY : "");
     cleanup_free char *reply = nullptr;
     int rc;
 
@@ -75,6 +81,7 @@ static int send_commands(struct pass *pass, const struct strlist *first,
     if (rc < 0)
         return rc;
     pass->disconnected += rc;
+    obedience_expect_empty(&pass->writer->obedience, to_disconnect);
     return 0;
 }
 
@@ -146,6 +153,8 @@ static int converge(struct pass *pass)
         pass->writer->needs_reload = plan.lacks_server;
         if (plan_is_empty(&plan))
             return 0;
+        if (round == ROUNDS - 1)
+            pass->ignored = xstrdup(plan_first_command(&plan));
     }
     return -EAGAIN;
 }
@@ -214,27 +223,39 @@ static int complete(struct pass *pass, size_t index)
     return 0;
 }
 
-int writer_apply(struct writer *writer)
+static int apply_routes(struct pass *pass)
 {
-    __attribute__((cleanup(pass_close))) struct pass pass = {.writer = writer};
+    struct writer *writer = pass->writer;
     const char *run_dir = writer->context->run_dir;
     cleanup_close int lock = backends_lock(run_dir, deadline_in(LOCK_MS));
     int saved, rc;
 
-    haproxy_server_open(&pass.server, writer->context, writer->params);
-    pass.backends = backends_load(run_dir);
-    route_table_copy(&pass.backends->routes, &writer->routes);
-    readiness_update(&writer->readiness, run_dir, pass.backends);
-    saved = lock < 0 ? lock : backends_save(run_dir, pass.backends);
-    rc = converge(&pass);
+    pass->backends = backends_load(run_dir);
+    route_table_copy(&pass->backends->routes, &writer->routes);
+    readiness_update(&writer->readiness, run_dir, pass->backends);
+    saved = lock < 0 ? lock : backends_save(run_dir, pass->backends);
+    rc = converge(pass);
+    pass->haproxy_rc = rc;
     if (rc || saved)
         return rc ? rc : saved;
     for (size_t i = 0; !rc && i < writer->routes.count; i++)
-        rc = complete(&pass, i);
+        rc = complete(pass, i);
+    pass->haproxy_rc = rc;
     /* This covers a slow check, and a reload without the agent. The next pass repeats a failure. */
     if (!rc)
-        (void)first_checks_step(&writer->first_checks, &pass.server, &pass.stat, pass.backends);
+        (void)first_checks_step(&writer->first_checks, &pass->server, &pass->stat, pass->backends);
     if (!rc && writer->is_settled)
-        diagnostics_write(&pass.server, &pass.stat, pass.backends, &writer->was_mixed);
+        diagnostics_write(&pass->server, &pass->stat, pass->backends, &writer->was_mixed);
+    return rc;
+}
+
+int writer_apply(struct writer *writer)
+{
+    __attribute__((cleanup(pass_close))) struct pass pass = {.writer = writer};
+    int rc;
+
+    haproxy_server_open(&pass.server, writer->context, writer->params);
+    rc = apply_routes(&pass);
+    obedience_report(&writer->obedience, writer->context->run_dir, pass.haproxy_rc, pass.ignored);
     return rc;
 }

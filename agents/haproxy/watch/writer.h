@@ -9,6 +9,7 @@
 
 #include "agents/haproxy/server/first_checks.h"
 #include "agents/haproxy/server/server.h"
+#include "agents/haproxy/watch/obedience.h"
 #include "agents/haproxy/watch/readiness.h"
 #include "lib/ha/routing/route.h"
 
@@ -41,6 +42,7 @@ struct writer {
     struct writer_resource resource[ROUTE_RESOURCES_MAX]; /* Indexed like `routes`. */
     bool needs_reload;                                    /* A backend lacks a server. */
     bool was_mixed;
+    struct obedience obedience;
     struct readiness readiness;
     struct first_checks first_checks;
 };

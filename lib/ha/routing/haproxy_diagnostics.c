@@ -11,6 +11,7 @@ static const struct field diagnostics_fields[] = {
     FIELD("failed-check", struct haproxy_diagnostics, failed_check),
     FIELD("mixed", struct haproxy_diagnostics, mixed),
     FIELD("not-holding", struct haproxy_diagnostics, not_holding),
+    FIELD("disobeyed", struct haproxy_diagnostics, disobeyed),
     FIELD("ports", struct haproxy_diagnostics, ports),
     FIELD("write-ports", struct haproxy_diagnostics, write_ports),
     FIELD("read-ports", struct haproxy_diagnostics, read_ports),

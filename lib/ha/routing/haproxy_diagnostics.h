@@ -18,6 +18,7 @@ struct haproxy_diagnostics {
     /* A backend that mixes the primary and replicas, if no backend routes to the primary only. */
     char *mixed;
     char *not_holding; /* A write backend of the user's that does not hold new connections. */
+    char *disobeyed;   /* Why HAProxy has not matched the routes for some seconds. */
     /* These describe the configuration that HAProxy has loaded. */
     char *ports;        /* PORT=RESOURCE for each port that leads to a generated backend. */
     char *write_ports;  /* Those of them that lead to the primary by default. */
