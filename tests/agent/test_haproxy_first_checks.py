@@ -159,7 +159,8 @@ def test_a_first_check_that_passes_overrules_the_verdict(proxy, servers, until):
     assert ask_server(servers[1], "REPLICAOF NO ONE") == "+OK"
     assert ask_server(servers[1], "CLIENT PAUSE 2000") == "+OK"
     proxy.reload()
-    until(lambda: states(proxy) == [("UP", "L7OK")] * 2, "both servers are up")
+    # HAProxy 3.5 shows "UP 0/3" until the second check of a server that nobody has marked.
+    until(lambda: [(status[:2], check) for status, check in states(proxy)] == [("UP", "L7OK")] * 2, "both are up")
 
 
 def test_servers_of_other_programs_keep_their_connections(proxy, servers, echo, until):
