@@ -3,6 +3,7 @@
 
 import os
 import signal
+import subprocess
 
 import pytest
 
@@ -85,6 +86,14 @@ def test_root_runs_no_program_of_another_user(vrrp, tmp_path):
     tmp_path.chmod(0o777)
     (tmp_path / "keepalived").symlink_to("/bin/true")
     assert "binary:" in vrrp.agent.must("start", ocf.ERR_PERM, binary=tmp_path / "keepalived").reason
+
+
+@pytest.mark.parametrize("ip", ["192.0.2.10", "2001:db8::10"])
+def test_keepalived_understands_every_generated_line(vrrp, ip):
+    """At a start, it would only log a line that it ignores."""
+    vrrp.agent.must("start", ip=ip)
+    test = ["keepalived", "--config-test", "--use-file", vrrp.agent.run_dir / "keepalived.conf"]
+    subprocess.run([*vrrp.agent.inside, *test], check=True, timeout=60)
 
 
 def test_start_fails_if_keepalived_exits(vrrp):
