@@ -49,6 +49,8 @@ static int drop_privileges(const struct privileges *user)
     if (getppid() != parent)          /* The parent died before prctl(). */
         _exit(127);
     child_prepare(options->input, output, status_fd);
+    if (options->inherited && fcntl(options->inherited, F_SETFD, 0) < 0)
+        child_fail(status_fd, errno);
     if (options->sandbox)
         child_exec(options->sandbox, argv, environment, status_fd);
     execvpe(argv[0], (char *const *)argv, environment);

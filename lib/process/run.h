@@ -25,7 +25,8 @@ struct run_options {
     /* The program is one that proc_start() also runs, and needs the same SELinux domain. */
     bool is_server;
     const struct sandbox *sandbox; /* If this is set, argv[0] must be a path. */
-    int input; /* Descriptor for standard input, which is not closed, or 0 for /dev/null. */
+    int input;     /* Descriptor for standard input, which is not closed, or 0 for /dev/null. */
+    int inherited; /* A further descriptor that the program gets under the same number, or 0. */
 };
 
 struct run_result {

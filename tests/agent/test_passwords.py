@@ -39,7 +39,8 @@ def example(request, directory):
 def usable(path, backend):
     """Returns the servers of that backend that are UP."""
     with socket.socket(socket.AF_UNIX) as stats:
-        stats.connect(str(path))
+        if stats.connect_ex(str(path)):  # The socket exists before HAProxy listens on it.
+            return []
         stats.sendall(f"show servers state {backend}\n".encode())
         rows = [line.split() for line in stats.makefile().read().splitlines()[2:]]
     return [row[3] for row in rows if row and row[5] != "0"]

@@ -39,6 +39,8 @@ struct backends {
     struct route_table routes;       /* This includes resources without a generated backend. */
     char readiness[ROUTE_NAME_SIZE]; /* The name of the readiness backend, or empty. */
     bool is_ready;
+    bool loads_hold;      /* This file loads hold.lua, if a backend needs it. */
+    bool sets_conversion; /* See hold_may_set_conversion(). */
 };
 #define for_each_backend(cursor, backends)                                                         \
     for (const struct backend *cursor = (backends)->backend;                                       \
@@ -66,6 +68,9 @@ const struct backend *backends_find(const struct backends *backends, const char 
 
 /* Returns true if a backend of the kind BACKEND_PRIMARY is generated for the resource. */
 bool backends_route_writes(const struct backends *backends, const char *resource);
+
+/* Appends the names of the backends that hold new connections. */
+void backends_list_holding(const struct backends *backends, struct strlist *names);
 
 /* Replaces the list of backends by those that a configuration declares. The routes remain. */
 void backends_declare(struct backends *backends, const struct haproxy_sections *sections);

@@ -7,6 +7,7 @@
 
 #include "agents/haproxy/server/backends.h"
 #include "agents/haproxy/server/instance.h"
+#include "agents/haproxy/server/preamble.h"
 #include "lib/base/file.h"
 #include "lib/base/str.h"
 #include "lib/ha/routing/haproxy_files.h"
@@ -18,12 +19,10 @@
 #include <sys/mman.h>
 
 void haproxy_command_line(const struct haproxy_server *server, const char *mode,
-                          struct strlist *argv)
+                          const char *preamble, const char *backends, struct strlist *argv)
 {
-    bool is_check = str_eq(mode, "-c");
-    const char *const files[] = {is_check ? nullptr : server->global_config, server->params->config,
-                                 server->params->extra_config,
-                                 is_check ? "/proc/self/fd/0" : server->backends_config};
+    const char *const files[] = {preamble, server->params->config, server->params->extra_config,
+                                 backends};
 
     /* Some sections, such as `program`, are only valid with -W. */
     strlist_append(argv, server->binary, "-W", mode, nullptr);
@@ -103,20 +102,21 @@ void haproxy_config_sections(const struct haproxy_params *params, struct haproxy
         haproxy_sections_add_files(sections, &files);
 }
 
-/* Returns the generated backends that a reload would load. The caller frees the text. */
-static char *generate_backends(const struct haproxy_server *server,
-                               const struct haproxy_sections *sections)
+/* Returns the generated backends that a reload would load. The caller frees them. */
+static struct backends *next_backends(const struct haproxy_server *server,
+                                      const struct haproxy_sections *sections)
 {
-    cleanup_free struct backends *backends = backends_load(server->context->run_dir);
+    struct backends *backends = backends_load(server->context->run_dir);
 
     backends_declare(backends, sections);
-    return backends_format(backends);
+    return backends;
 }
 
 void haproxy_add_generated_sections(const struct haproxy_server *server,
                                     struct haproxy_sections *sections)
 {
-    cleanup_free char *generated = generate_backends(server, sections);
+    cleanup_free struct backends *backends = next_backends(server, sections);
+    cleanup_free char *generated = backends_format(backends);
 
     haproxy_sections_add_text(sections, generated);
 }
@@ -217,6 +217,15 @@ static char *alert_text(const char *line)
     return xasprintf("%.*s%s", (int)shown, text, shown < length ? "(see haproxy -c)" : "");
 }
 
+/* HAProxy's alert does not say which warning has made it refuse a file with `zero-warning`. */
+static char *describe_fatal_warning(const char *output)
+{
+    const char *warning = strstr(output, "[WARNING]");
+    cleanup_free char *text = alert_text(warning ? warning : "see haproxy -c");
+
+    return xasprintf("zero-warning: %s", text);
+}
+
 char *haproxy_alert(const char *output, pid_t pid)
 {
     for (const char *line = output; line && *line; line = strchr(line, '\n')) {
@@ -230,6 +239,8 @@ char *haproxy_alert(const char *output, pid_t pid)
         if (pid && strtol(parenthesis + 1, nullptr, 10) != pid)
             continue;
         text = alert_text(line);
+        if (str_starts(text, "Some warnings were found"))
+            return describe_fatal_warning(output);
         if (!strstr(text, "Continuing.") && !strstr(text, " in logger #")) /* These are harmless. */
             return steal_pointer(&text);
     }
@@ -245,23 +256,53 @@ static bool is_resolver_failure(const char *output)
     return strstr(output, "could not resolve address") || strstr(output, "invalid address: '");
 }
 
-/* The generated backends are passed in memory, because a validation must change nothing. */
-static int run_check(const struct haproxy_server *server, const char *generated, char **problem)
+/* Returns the descriptor of a file in memory, or -errno. */
+static int make_memory_file(const char *text)
 {
-    cleanup_close int input = memfd_create(BACKENDS_FILE, MFD_CLOEXEC);
+    int fd = memfd_create("generated.cfg", MFD_CLOEXEC), error;
+
+    if (fd >= 0 && dprintf(fd, "%s", text) >= 0)
+        return fd;
+    error = errno;
+    cleanup_closep(&fd);
+    return -error;
+}
+
+/*
+ * Runs `haproxy -c` with everything that a start would load. The generated files are passed in
+ * memory, because a validation must change nothing.
+ */
+static int run_check(const struct haproxy_server *server, const char *preamble,
+                     const char *backends, struct run_result *result)
+{
+    cleanup_close int first = make_memory_file(preamble), last = make_memory_file(backends);
+    cleanup_free char *first_path = xasprintf("/proc/self/fd/%d", first);
     const struct run_options options = {.environment = &server->environment,
                                         .deadline = server->context->deadline,
                                         .is_server = true,
-                                        .input = input};
+                                        .input = last,
+                                        .inherited = first};
     cleanup_strlist struct strlist argv = {};
+
+    if (first < 0 || last < 0)
+        return first < 0 ? first : last;
+    haproxy_command_line(server, "-c", first_path, "/proc/self/fd/0", &argv);
+    return run_program_as(&options, (const char *const *)argv.item, result);
+}
+
+static int check_with_generated(const struct haproxy_server *server, char **problem)
+{
+    cleanup_haproxy_sections struct haproxy_sections sections = {};
+    cleanup_free struct backends *backends = nullptr;
+    cleanup_free char *preamble = nullptr, *generated = nullptr;
     cleanup_run struct run_result result = {};
     int rc;
 
-    haproxy_command_line(server, "-c", &argv);
-    if (input < 0 || dprintf(input, "%s", generated) < 0)
-        rc = -errno;
-    else
-        rc = run_program_as(&options, (const char *const *)argv.item, &result);
+    haproxy_config_sections(server->params, &sections);
+    backends = next_backends(server, &sections);
+    preamble = preamble_format(server, &sections, backends);
+    generated = backends_format(backends);
+    rc = run_check(server, preamble, generated, &result);
     if (rc) {
         *problem = xasprintf("Could not run `%s -c`: %s", server->binary, strerror(-rc));
         return rc;
@@ -275,16 +316,6 @@ static int run_check(const struct haproxy_server *server, const char *generated,
     *problem = xasprintf("`%s -c -f %s` exited with status %d%s", server->binary,
                          server->params->config, result.exit_code, server_audit_hint());
     return -EIO;
-}
-
-static int check_with_backends(const struct haproxy_server *server, char **problem)
-{
-    cleanup_haproxy_sections struct haproxy_sections sections = {};
-    cleanup_free char *generated = nullptr;
-
-    haproxy_config_sections(server->params, &sections);
-    generated = generate_backends(server, &sections);
-    return run_check(server, generated, problem);
 }
 
 int haproxy_config_check(const struct haproxy_server *server, char **problem)
@@ -305,7 +336,7 @@ int haproxy_config_check(const struct haproxy_server *server, char **problem)
         }
         strlist_add(&variables, xstrdup(assignment));
     }
-    rc = check_with_backends(server, problem);
+    rc = check_with_generated(server, problem);
     if (rc)
         return rc;
     *problem = search_lines(server->params, find_unset_variable, &variables);

@@ -9,11 +9,11 @@
 #include "lib/ha/routing/haproxy_sections.h"
 
 /*
- * Appends HAProxy's command line to *argv. `mode` is "-db" to run it, or "-c" to validate it with
- * the generated backends on standard input.
+ * Appends HAProxy's command line to *argv. `mode` is "-db" to run it, or "-c" to validate it. The
+ * two paths are those of the generated files.
  */
 void haproxy_command_line(const struct haproxy_server *server, const char *mode,
-                          struct strlist *argv);
+                          const char *preamble, const char *backends, struct strlist *argv);
 /*
  * Validates the configuration with `haproxy -c`, and checks that every variable in a `bind` line is
  * set. Returns 0, -EAGAIN if a host name cannot be resolved at the moment, or another -errno. On

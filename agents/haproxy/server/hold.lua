@@ -1,9 +1,9 @@
 -- SPDX-License-Identifier: GPL-2.0-or-later
 --
 -- The HAProxy action lua.redis-ha-hold, which holds a new connection while its backend has no
--- primary, and refuses it if that backend is full. lifecycle.c lists those backends in the variable
--- REDIS_HA_HOLD.
--- Each of HAProxy's threads runs its own copy.
+-- primary, and refuses it if that backend is full. hold.c lists those backends.
+-- Each of HAProxy's threads runs its own copy. The script uses none of the libraries that
+-- tune.lua.openlibs can remove, and works with either tune.lua.bool-sample-conversion.
 -- docs/dev/routing.md explains why HAProxy's own rules and retries cannot do this.
 
 local HOLD_MS = 15000        -- This must be less than the section's inspect-delay.
@@ -31,7 +31,17 @@ end
 
 -- Returns true if less than `duration_ms` have passed since `start_ms`, which may be nil.
 local function is_within(start_ms, duration_ms)
-    return start_ms ~= nil and math.abs(now_ms() - start_ms) < duration_ms
+    if not start_ms then return false end
+    local elapsed_ms = now_ms() - start_ms
+    return -duration_ms < elapsed_ms and elapsed_ms < duration_ms
+end
+
+local function max(a, b)
+    return a > b and a or b
+end
+
+local function is_true(sample)
+    return sample == true or sample == 1
 end
 
 ---- Detecting a crash ----
@@ -46,7 +56,8 @@ end
 
 local function gets_connections(server)
     local stats = server:get_stats()
-    local is_up = stats.status:find('^UP') or stats.status == 'no check'
+    -- A server that is going down has a status such as "UP 1/3".
+    local is_up = ('UP' <= stats.status and stats.status < 'UQ') or stats.status == 'no check'
 
     return is_up and stats.weight > 0
 end
@@ -65,11 +76,9 @@ end
 
 -- Connects to the primary and waits. Returns true if the primary has closed the connection.
 local function await_close(monitor, link)
-    local host, port = link.address:match('^%[?(.-)%]?:(%d+)$')
-
     link.socket, link.is_connected = core.tcp(), false
     link.socket:settimeout(IDLE_TIMEOUT_S)
-    if not link.socket:connect(host, tonumber(port)) then return false end
+    if not link.socket:connect(link.address) then return false end
     link.is_connected, monitor.closed_ms = true, nil
     if not link.socket:receive(1) then return monitor.link == link end
     core.msleep(REJECTED_MS) -- The server is alive and rejects clients, as it does at maxclients.
@@ -134,7 +143,8 @@ local function review_limit(monitor)
     local free = info.Maxconn - info.Maxconn // SPARE_DIVISOR - info.CurrConns
     local of_server = monitor.primary and backend.servers[monitor.primary]:get_stats().slim
 
-    monitor.limit = math.min(backend:get_stats().scur + free, of_server or math.huge)
+    monitor.limit = backend:get_stats().scur + free
+    if of_server and of_server < monitor.limit then monitor.limit = of_server end
 end
 
 -- haproxy-watch sets all weights to 0 in a standby cluster, where no primary is to be expected.
@@ -164,7 +174,7 @@ end
 
 -- A thread needs its idle connection before its first client arrives.
 local function run_monitor(monitor)
-    local interval_ms = math.max(IDLE_REVIEW_MS, MS_PER_THREAD * core.get_info().Nbthread)
+    local interval_ms = max(IDLE_REVIEW_MS, MS_PER_THREAD * core.get_info().Nbthread)
 
     while not is_stopping() do
         if not is_linked(monitor) then review_link(monitor) end
@@ -176,7 +186,7 @@ end
 local function is_suspect(txn, backend)
     local monitor = monitors[backend]
     if not monitor or not is_within(monitor.closed_ms, SUSPECT_MS) then return false end
-    return txn.f:srv_is_up(backend .. '/' .. monitor.closed_server) == 1
+    return is_true(txn.f:srv_is_up(backend .. '/' .. monitor.closed_server))
 end
 
 local function is_full(txn, backend)
@@ -193,7 +203,7 @@ end
 local function admit(txn)
     if not held.limit then
         local info = core.get_info()
-        held.limit = math.max(info.Maxconn // 2 // info.Nbthread, 1)
+        held.limit = max(info.Maxconn // 2 // info.Nbthread, 1)
     end
     -- HAProxy may end a session without calling the action again, which leaves it counted.
     if not is_within(held.last_ms, 2 * HOLD_MS) then held.count = 0 end
@@ -204,7 +214,7 @@ local function admit(txn)
 end
 
 local function release(verdict)
-    held.count = math.max(held.count - 1, 0)
+    held.count = max(held.count - 1, 0)
     return verdict
 end
 
@@ -223,7 +233,7 @@ local function hold(txn)
     local backend = txn.f:be_name()
     -- A stopping worker is not notified of the next primary, and may not see the current one. HAProxy
     -- itself closes the connection if there is no server.
-    local cannot_hold = txn.f:stopping() == 1
+    local cannot_hold = is_true(txn.f:stopping())
 
     if monitors[backend] and not cannot_hold then review_if_due(monitors[backend]) end
 
@@ -256,9 +266,18 @@ local function hold(txn)
     return act.CONTINUE
 end
 
+-- HAProxy 2.6 passes no arguments to a script, but has all libraries.
+local function list_backends(...)
+    local backends = {...}
+
+    if #backends > 0 or not (os and string) then return backends end
+    for backend in os.getenv('REDIS_HA_HOLD'):gmatch('[^,]+') do backends[#backends + 1] = backend end
+    return backends
+end
+
 core.register_action('redis-ha-hold', {'tcp-req'}, hold)
 core.register_task(function() started_ms = now_ms() end)
-for backend in os.getenv('REDIS_HA_HOLD'):gmatch('[^,]+') do
+for _, backend in ipairs(list_backends(...)) do
     local monitor = {backend = backend}
     monitors[backend] = monitor
     core.register_task(function() run_monitor(monitor) end)

@@ -12,6 +12,7 @@
 #include "agents/haproxy/server/first_checks.h"
 #include "agents/haproxy/server/instance.h"
 #include "agents/haproxy/server/ports.h"
+#include "agents/haproxy/server/preamble.h"
 #include "agents/haproxy/server/reload_guard.h"
 #include "agents/haproxy/server/stats.h"
 #include "lib/base/file.h"
@@ -20,8 +21,6 @@
 #include "lib/ha/routing/haproxy_diagnostics.h"
 #include "lib/ha/routing/relay.h"
 #include <errno.h>
-#include <inttypes.h>
-#include <pwd.h>
 #include <signal.h>
 #include <string.h>
 
@@ -32,7 +31,7 @@ constexpr int TERM_MS = 1000; /* SIGTERM closes all sessions, so a healthy HAPro
 constexpr int STOP_MARGIN_MS = 2000;
 constexpr int RESIGNAL_MS = 500;
 
-#define HOLD_SCRIPT RHA_DATA_DIR "/hold.lua"
+#define NEW_WORKER_NOTICE "Initializing new worker ("
 
 /* ---- stop ---- */
 
@@ -107,8 +106,10 @@ static void forget_backend_findings(const struct haproxy_server *server, bool ha
     struct state_edit edit = haproxy_diagnostics_edit(server->context->run_dir, &diagnostics);
 
     str_replace(&diagnostics.mixed, nullptr);
-    if (has_stopped)
+    if (has_stopped) {
         str_replace(&diagnostics.not_holding, nullptr);
+        str_replace(&diagnostics.disobeyed, nullptr);
+    }
     (void)state_edit_commit(&edit);
 }
 
@@ -139,51 +140,6 @@ enum ocf_exit haproxy_terminate(struct haproxy_server *server)
 /* ---- start ---- */
 
 /*
- * Returns the directives that provide the action of hold.lua if it is used. The caller frees them.
- * A backend uses the action only if REDIS_HA_HOLD is defined, so that it is also valid without Lua.
- */
-static char *hold_directives(const struct haproxy_sections *sections,
-                             const struct backends *generated)
-{
-    cleanup_strlist struct strlist names = {};
-    cleanup_free char *list = nullptr;
-
-    for_each_section (section, sections)
-        if (haproxy_section_is_backend(section) && haproxy_section_holds_connections(section))
-            strlist_add(&names, xstrdup(section->name));
-    for_each_backend (backend, generated)
-        if (backend->kind == BACKEND_PRIMARY)
-            strlist_add(&names, xstrdup(backend->name));
-    if (!names.count)
-        return xstrdup("    unsetenv REDIS_HA_HOLD\n");
-    list = strlist_join((const char *const *)names.item, ",", ",");
-    return xasprintf("    setenv REDIS_HA_HOLD %s\n    lua-load-per-thread " HOLD_SCRIPT "\n",
-                     list);
-}
-
-/*
- * Writes the `global` section that precedes the user's configuration. It raises the connection
- * limit of the stats sockets, because an exporter can exhaust the default of 10. It also starts the
- * first health checks at once, which HAProxy would spread over their interval.
- */
-static int write_global_config(const struct haproxy_server *server, const char *hold)
-{
-    const char *user = server->params->user;
-    const struct passwd *pw = user ? getpwnam(user) : nullptr;
-    cleanup_free char *ids =
-        pw ? xasprintf("    uid %u\n    gid %u\n", pw->pw_uid, pw->pw_gid) : xstrdup("");
-    cleanup_free char *text =
-        xasprintf("global\n"
-                  "    stats socket %s mode 600 level admin\n"
-                  "    stats maxconn 100\n"
-                  "    max-spread-checks 1\n"
-                  "    mworker-max-reloads %" PRId64 "\n%s.if feature(LUA)\n%s.endif\n",
-                  server->socket, server->params->max_old_workers, ids, hold);
-
-    return file_write_atomic(server->global_config, text, 0600);
-}
-
-/*
  * Writes the two generated files for the configuration on disk, unless it would bypass a gate. The
  * caller must hold the lock of backends.h until HAProxy has loaded them. Returns 0, or -errno
  * with *problem set.
@@ -192,7 +148,7 @@ static int generate_files(const struct haproxy_server *server, char **problem)
 {
     cleanup_haproxy_sections struct haproxy_sections sections = {};
     cleanup_free struct backends *backends = backends_load(server->context->run_dir);
-    cleanup_free char *hold = nullptr;
+    cleanup_free char *preamble = nullptr;
     int rc;
 
     haproxy_config_sections(server->params, &sections);
@@ -200,8 +156,8 @@ static int generate_files(const struct haproxy_server *server, char **problem)
     if (*problem)
         return -EINVAL;
     backends_declare(backends, &sections);
-    hold = hold_directives(&sections, backends);
-    rc = write_global_config(server, hold);
+    preamble = preamble_format(server, &sections, backends);
+    rc = file_write_atomic(server->global_config, preamble, 0600);
     if (!rc)
         rc = backends_save(server->context->run_dir, backends);
     if (rc)
@@ -323,7 +279,7 @@ static enum ocf_exit start_master(struct haproxy_server *server, const struct li
 
     if (problem)
         return ocf_fail(OCF_ERR_GENERIC, "%s", problem);
-    haproxy_command_line(server, "-db", &argv);
+    haproxy_command_line(server, "-db", server->global_config, server->backends_config, &argv);
     spec.argv = (const char *const *)argv.item;
     if (!rc)
         rc = proc_start(&spec, &server->process);
@@ -381,6 +337,19 @@ static bool has_reload_failed(const char *output)
 }
 
 /*
+ * Returns the alert of the process that has read the configuration, which since HAProxy 3.1 is the
+ * new worker. The running ones also log alerts, when servers go down. The caller frees the text.
+ */
+static char *explain_failed_reload(const struct haproxy_server *server, const char *output)
+{
+    const char *notice = strstr(output, NEW_WORKER_NOTICE);
+    pid_t worker = notice ? (pid_t)parse_leading(notice + strlen(NEW_WORKER_NOTICE), INT32_MAX) : 0;
+    char *alert = haproxy_alert(output, worker > 0 ? worker : server->process.pid);
+
+    return alert ? alert : xasprintf("HAProxy has rejected the reload (log: %s)", server->log_path);
+}
+
+/*
  * Sends the reload signal and waits for the new worker. HAProxy 2.6 loses a signal that arrives
  * right after a reload (6 times out of 12 when the new worker first responds, and once out of 12
  * after 20 ms). It logs a received signal at once, so the signal is repeated until the log shows
@@ -404,8 +373,7 @@ static int reload_and_wait(struct haproxy_server *server, pid_t old_worker, char
             return rc;
         output = server_log_since(server->log_path, log_offset);
         if (has_reload_failed(output)) {
-            /* Workers also log alerts, when servers go down. */
-            *alert = haproxy_alert(output, server->process.pid);
+            *alert = explain_failed_reload(server, output);
             return -EINVAL;
         }
         if (deadline_passed(server->context->deadline))

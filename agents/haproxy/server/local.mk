@@ -5,10 +5,12 @@ agents_libagents_a_SOURCES += \
 	%D%/certificates.c %D%/certificates.h \
 	%D%/configuration.c %D%/configuration.h \
 	%D%/first_checks.c %D%/first_checks.h \
+	%D%/hold.c %D%/hold.h \
 	%D%/instance.c %D%/instance.h \
 	%D%/lifecycle.c %D%/lifecycle.h \
 	%D%/params.c %D%/params.h \
 	%D%/ports.c %D%/ports.h \
+	%D%/preamble.c %D%/preamble.h \
 	%D%/proxy.c %D%/proxy.h \
 	%D%/reload_guard.c %D%/reload_guard.h \
 	%D%/server.c %D%/server.h \

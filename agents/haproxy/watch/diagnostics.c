@@ -5,6 +5,7 @@
 #include "agents/haproxy/watch/diagnostics.h"
 
 #include "agents/haproxy/server/bypass.h"
+#include "agents/haproxy/server/hold.h"
 #include "agents/haproxy/watch/own_backends.h"
 #include "lib/base/str.h"
 #include "lib/ha/routing/haproxy_diagnostics.h"
@@ -40,9 +41,9 @@ static bool holds_connections(const struct haproxy_server *server)
 {
     cleanup_free char *reply = nullptr;
 
-    return haproxy_request(server->socket, "show env REDIS_HA_HOLD", deadline_in(REQUEST_MS),
+    return haproxy_request(server->socket, "show env " HOLD_VARIABLE, deadline_in(REQUEST_MS),
                            &reply) ||
-           str_starts(reply, "REDIS_HA_HOLD=");
+           str_starts(reply, HOLD_VARIABLE "=");
 }
 
 void diagnostics_write(const struct haproxy_server *server, const struct haproxy_stat *stat,

@@ -11,9 +11,11 @@
 static bool starts_section(const char *keyword)
 {
     static const char *const keywords[] = {
-        "global",    "defaults", "frontend", "backend",     "listen", "peers",    "resolvers",
-        "userlist",  "mailers",  "program",  "cache",       "ring",   "fcgi-app", "http-errors",
-        "crt-store", "traces",   "acme",     "log-forward", nullptr};
+        "global",      "defaults",       "frontend",       "backend",     "listen",
+        "peers",       "resolvers",      "userlist",       "mailers",     "program",
+        "cache",       "ring",           "fcgi-app",       "http-errors", "crt-store",
+        "traces",      "acme",           "log-forward",    "log-profile", "loggers",
+        "healthcheck", "http-hardening", "namespace_list", nullptr};
 
     return str_is_one_of(keyword, keywords);
 }
@@ -99,6 +101,15 @@ void haproxy_sections_clear(struct haproxy_sections *sections)
         free(section);
     }
     *sections = (struct haproxy_sections){};
+}
+
+bool haproxy_has_global(const struct haproxy_sections *sections, const char *keyword)
+{
+    for_each_section (section, sections)
+        for_each_line (line, section)
+            if (str_eq(section->kind, "global") && str_eq(line->item[0], keyword))
+                return true;
+    return false;
 }
 
 bool haproxy_section_is_backend(const struct haproxy_section *section)

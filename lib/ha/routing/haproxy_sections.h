@@ -31,6 +31,8 @@ void haproxy_sections_add_text(struct haproxy_sections *sections, const char *te
 void haproxy_sections_add_files(struct haproxy_sections *sections, const struct strlist *files);
 void haproxy_sections_clear(struct haproxy_sections *sections);
 #define cleanup_haproxy_sections __attribute__((cleanup(haproxy_sections_clear)))
+/* Returns true if a line of a `global` section begins with the keyword. */
+bool haproxy_has_global(const struct haproxy_sections *sections, const char *keyword);
 bool haproxy_section_is_backend(const struct haproxy_section *section);
 /* Returns true if the section or its defaults use the action of hold.lua. */
 bool haproxy_section_holds_connections(const struct haproxy_section *section);
