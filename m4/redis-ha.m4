@@ -35,17 +35,18 @@ AC_DEFUN([RHA_REQUIRED_ALL],
   Debian: apt-get install$rha_debian
   Fedora: dnf install$rha_fedora])])])
 
-# RHA_IF_CC(FLAGS, THEN, ELSE) tests whether a program links with these flags and the user's CFLAGS.
+# RHA_IF_CC(FLAGS, THEN, ELSE) tests whether a program links with these flags and the user's. As in
+# the build, they follow the user's CPPFLAGS, in which a package sets its own _FORTIFY_SOURCE.
 AC_DEFUN([RHA_IF_CC],
     [AC_MSG_CHECKING([whether $CC accepts $1])
-     rha_cflags=$CFLAGS
-     CFLAGS="$CFLAGS -Werror $1"
+     rha_cppflags=$CPPFLAGS
+     CPPFLAGS="$CPPFLAGS -Werror $1"
      AC_LINK_IFELSE([AC_LANG_PROGRAM([[#include <stdio.h>]], [[puts("")]])],
         [AC_MSG_RESULT([yes])
-         CFLAGS=$rha_cflags
+         CPPFLAGS=$rha_cppflags
          $2],
         [AC_MSG_RESULT([no])
-         CFLAGS=$rha_cflags
+         CPPFLAGS=$rha_cppflags
          $3])])
 
 # RHA_ADD_IF_CC(VARIABLE, FLAGS)
