@@ -71,7 +71,7 @@ const char *credentials_unquote(const char *text, char **value)
         problem = "has a password that is empty or contains NUL";
     else
         str_replace(value, words[0]);
-    for (int i = 0; i < count; i++)
+    for (int i = 0; words && i < count; i++)
         explicit_bzero(words[i], sdslen(words[i]));
     sdsfreesplitres(words, count);
     return problem;

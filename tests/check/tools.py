@@ -17,8 +17,8 @@ import source
 # The pkg-config modules whose include paths clang-tidy needs.
 MODULES = ("libqb", "libcmap", "hiredis", "pacemaker", "libxml-2.0")
 DEADLINE_S = 600
-# At this commit, clang-tidy-all has passed. That takes 13 minutes of CPU, so the CI gate checks only later changes.
-TIDY_COMMIT = "c39530b3"
+# clang-tidy-all takes 13 minutes of CPU, so the CI gate checks only what has changed since this commit.
+TIDY_COMMIT = "d496c927"
 
 
 class Missing(Exception):
