@@ -20,6 +20,7 @@ from valkey import SERVER, named
 
 REDIS = named("/usr/bin/redis-server")
 SERVERS = [REDIS, *filter(None, os.environ.get("RHA_OTHER_SERVERS", "").split(":"))]
+each_server = pytest.mark.parametrize("binary", SERVERS, ids=lambda path: path.split("/")[-3])
 LONG_DOWN_AFTER = "60s"  # Keeps a loaded machine from being mistaken for a hung server.
 SLOW_LOADING = ("key-load-delay 10000", "loading-process-events-interval-bytes 1024")
 
@@ -238,6 +239,16 @@ def full():
     yield take
     for holder in holders:
         holder.close()
+
+
+def knows(binary, name):
+    """Returns whether the server has this setting or keyword."""
+    return name.encode() + b"\0" in Path(binary).read_bytes()
+
+
+def require(binary, name):
+    if not knows(binary, name):
+        pytest.skip(f"this server has no {name}")
 
 
 def fill_slow_disk(one, keys=2000):
