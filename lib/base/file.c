@@ -13,11 +13,13 @@
 #include <sys/stat.h>
 #include <time.h>
 
-int file_read(const char *path, size_t limit, char **text)
+int file_read_bytes(const char *path, size_t limit, char **bytes, size_t *length)
 {
     /* Without O_NONBLOCK, opening a FIFO would block until it has a writer. */
     cleanup_close int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
     struct stat st;
+    off_t end;
+    int rc;
 
     if (fd < 0)
         return -errno;
@@ -29,7 +31,17 @@ int file_read(const char *path, size_t limit, char **text)
         return -EINVAL;
     if ((uintmax_t)st.st_size > limit)
         return -EFBIG;
-    return fd_read_all(fd, (size_t)st.st_size, limit, nullptr, text);
+    rc = fd_read_all(fd, (size_t)st.st_size, limit, nullptr, bytes);
+    if (rc || !length)
+        return rc;
+    end = lseek(fd, 0, SEEK_CUR);
+    *length = end < 0 ? strlen(*bytes) : (size_t)end;
+    return 0;
+}
+
+int file_read(const char *path, size_t limit, char **text)
+{
+    return file_read_bytes(path, limit, text, nullptr);
 }
 
 /* Syncs the directory that contains `path`, which makes a rename durable. */

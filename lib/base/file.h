@@ -32,6 +32,8 @@ static inline void cleanup_closedirp(DIR **dir)
  * -EFBIG if the file is larger than `limit` bytes, or another negative errno value.
  */
 [[nodiscard]] int file_read(const char *path, size_t limit, char **text);
+/* Does the same for a file that may have NUL bytes, and sets *length unless that is NULL. */
+[[nodiscard]] int file_read_bytes(const char *path, size_t limit, char **bytes, size_t *length);
 /*
  * Replaces a file atomically: a reader sees either the old or the new contents, even after a power
  * failure. Returns 0 or a negative errno value.

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Parses redis.conf like loadServerConfig() in Redis's config.c: lines are trimmed, '#' starts a
- * comment only at the beginning of a line, arguments are split by sdssplitargs(), and `include` is
- * expanded in place. Error messages name the file and line number but never the contents, which may
- * include a password.
+ * comment only at the beginning of a line, and `include` is expanded in place. Error messages name
+ * the file and line number but never the contents, which may include a password.
  */
 #include "lib/redis/conf.h"
 
 #include "lib/base/file.h"
 #include "lib/base/str.h"
+#include "lib/redis/conf_text.h"
 #include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
@@ -33,9 +33,8 @@ constexpr int TEXT_MAX = 16 * 1024 * 1024;
 /* ---- Looking up settings ---- */
 
 struct setting {
-    char *key; /* Normalized by canonical_key(). */
-    sds *tokens;
-    int count; /* Number of tokens, including the key. */
+    char *key;             /* Normalized by redis_conf_canonical_key(). */
+    struct strlist tokens; /* The first is the key. */
     bool is_included;
     bool is_repeated;  /* It follows a line of the main file, or one with the same value. */
     uint64_t checksum; /* Of all lines with this key. */
@@ -52,30 +51,39 @@ struct redis_conf {
     struct strlist files;     /* The paths of all files that were read. */
     struct strlist modules;   /* The paths of all `loadmodule` lines. */
     struct strlist logfiles;  /* The absolute paths of all `logfile` lines. */
-    struct user *users;       /* One for each `user` line but that of `default`. */
+    struct user *users;       /* One for each `role` and `user` line, except `default`. */
     size_t user_count;
     struct strlist outline;     /* See redis_conf_outline(). */
-    struct strlist save_points; /* The arguments of the `save` lines since the last empty one. */
+    struct strlist save_points; /* The arguments of the `save` lines that are in effect. */
+    bool has_save_points;       /* They replace the server's default. */
+    char *valkey_9_problem;     /* See redis_conf_problem_without_valkey_9(). */
     char *directory; /* The server's working directory, which is the base of relative paths. */
 };
 
-/*
- * Normalizes a key. It is converted to lower case, "slave" becomes "replica" (as since Redis 5.0),
- * "ziplist" becomes "listpack" (7.0), and Valkey's "primaryauth" and "primaryuser" become
- * "masterauth" and "masteruser". No two distinct settings differ only in these terms. The caller
- * frees the result.
- */
-static char *canonical_key(const char *name)
+/* No two distinct settings differ only in "slave" and "replica", or "ziplist" and "listpack". */
+char *redis_conf_canonical_key(const char *name)
 {
+    static const char *const aliases[][2] = {
+        {"primaryauth", "masterauth"},
+        {"primaryuser", "masteruser"},
+        {"lua-time-limit", "busy-reply-threshold"},
+        {"lua-enable-insecure-api", "lua-enable-deprecated-api"},
+        {"commandlog-execution-slower-than", "slowlog-log-slower-than"},
+        {"commandlog-slow-execution-max-len", "slowlog-max-len"},
+        {"aof_rewrite_cpulist", "aof-rewrite-cpulist"},
+        {"bgsave_cpulist", "bgsave-cpulist"},
+        {"bio_cpulist", "bio-cpulist"},
+        {"server_cpulist", "server-cpulist"},
+    };
     cleanup_free char *lower = xstrdup(name);
     const char *slave, *ziplist;
 
     for (char *c = lower; *c; c++)
         *c = (char)tolower((unsigned char)*c);
-    if (str_eq(lower, "primaryauth") || str_eq(lower, "primaryuser"))
-        return xasprintf("master%s", lower + strlen("primary"));
-    if (str_eq(lower, "lua-time-limit"))
-        return xstrdup("busy-reply-threshold");
+    for (size_t i = 0; i < ARRAY_SIZE(aliases); i++) {
+        if (str_eq(lower, aliases[i][0]))
+            return xstrdup(aliases[i][1]);
+    }
     ziplist = strstr(lower, "ziplist");
     if (ziplist)
         return xasprintf("%.*slistpack%s", (int)(ziplist - lower), lower,
@@ -93,22 +101,15 @@ static int compare_keys(const void *a, const void *b)
 
 static bool has_same_value(const struct setting *a, const struct setting *b)
 {
-    return a->count == 2 && b->count == 2 && str_eq(a->tokens[1], b->tokens[1]);
-}
-
-/* Wipes and frees tokens, since any of them may be a password. */
-static void free_tokens(sds *tokens, int count)
-{
-    for (int i = 0; i < count; i++)
-        explicit_bzero(tokens[i], sdslen(tokens[i]));
-    sdsfreesplitres(tokens, count);
+    return a->tokens.count == 2 && b->tokens.count == 2 &&
+           str_eq(a->tokens.item[1], b->tokens.item[1]);
 }
 
 static void setting_free(void *data)
 {
     struct setting *setting = data;
 
-    free_tokens(setting->tokens, setting->count);
+    strlist_wipe(&setting->tokens);
     free(setting->key);
     free(setting);
 }
@@ -125,13 +126,14 @@ void redis_conf_free(struct redis_conf **conf)
     free((*conf)->users);
     strlist_clear(&(*conf)->outline);
     strlist_clear(&(*conf)->save_points);
+    free((*conf)->valkey_9_problem);
     free((*conf)->directory);
     free(steal_pointer(conf));
 }
 
 static const struct setting *find_setting(const struct redis_conf *conf, const char *key)
 {
-    cleanup_free char *canonical = canonical_key(key);
+    cleanup_free char *canonical = redis_conf_canonical_key(key);
     struct setting *const *found =
         conf ? tfind(&(struct setting){.key = canonical}, &conf->settings, compare_keys) : nullptr;
 
@@ -144,8 +146,8 @@ const char *redis_conf_argument(const struct redis_conf *conf, const char *key, 
 
     if (!setting)
         return nullptr;
-    if (index + 1 < (size_t)setting->count)
-        return setting->tokens[index + 1];
+    if (index + 1 < setting->tokens.count)
+        return setting->tokens.item[index + 1];
     return index == 0 ? "" : nullptr;
 }
 
@@ -196,7 +198,7 @@ const struct strlist *redis_conf_logfiles(const struct redis_conf *conf)
 
 uint64_t redis_conf_setting_id(const char *key)
 {
-    cleanup_free char *canonical = canonical_key(key);
+    cleanup_free char *canonical = redis_conf_canonical_key(key);
 
     return str_hash(STR_HASH_START, canonical);
 }
@@ -204,6 +206,16 @@ uint64_t redis_conf_setting_id(const char *key)
 uint64_t redis_conf_user_id(const char *name)
 {
     return str_hash(str_hash(STR_HASH_START, "user "), name);
+}
+
+uint64_t redis_conf_role_id(const char *name)
+{
+    return str_hash(str_hash(STR_HASH_START, "role "), name);
+}
+
+const char *redis_conf_problem_without_valkey_9(const struct redis_conf *conf)
+{
+    return conf->valkey_9_problem;
 }
 
 bool redis_conf_has_user(const struct redis_conf *conf, const char *name)
@@ -273,11 +285,9 @@ bool redis_conf_equals(const struct redis_conf *conf, const char *key, const cha
 
 bool redis_conf_is_persistent(const struct redis_conf *conf)
 {
-    bool has_default_save_points = !redis_conf_argument(conf, "save", 0);
+    cleanup_free char *save_points = redis_conf_save_points(conf);
 
-    if (redis_conf_equals(conf, "appendonly", "yes"))
-        return true;
-    return has_default_save_points || redis_conf_value(conf, "save");
+    return *save_points || redis_conf_equals(conf, "appendonly", "yes");
 }
 
 bool redis_conf_syncs_every_write(const struct redis_conf *conf)
@@ -288,7 +298,7 @@ bool redis_conf_syncs_every_write(const struct redis_conf *conf)
 
 char *redis_conf_save_points(const struct redis_conf *conf)
 {
-    if (!redis_conf_argument(conf, "save", 0))
+    if (!conf || !conf->has_save_points)
         return xstrdup("3600 1 300 100 60 10000"); /* See initServerConfig() in Redis. */
     return strlist_join((const char *const *)conf->save_points.item, " ", " ");
 }
@@ -331,6 +341,8 @@ struct reader {
     char *found_in;               /* The first file that has this line at that number. */
     const char *wanted_directive; /* The name that redis_conf_place_of() searches for, or NULL. */
     char *place;                  /* "FILE line NUMBER" of its first use. */
+    bool is_after_include;        /* No file has been opened since the last `include` ended. */
+    bool has_added_save_points;   /* There was a `save` line while that was false. */
 };
 
 static int read_file(struct reader *reader, const char *path, const struct source *parent,
@@ -341,9 +353,24 @@ static bool token_is(const char *token, const char *keyword)
     return strcasecmp(token, keyword) == 0;
 }
 
-static bool is_non_default_user(const sds *tokens, int count)
+static bool is_role(const struct strlist *tokens)
 {
-    return count > 1 && token_is(tokens[0], "user") && !str_eq(tokens[1], "default");
+    return tokens->count > 1 && token_is(tokens->item[0], "role");
+}
+
+static bool is_non_default_user(const struct strlist *tokens)
+{
+    return tokens->count > 1 && token_is(tokens->item[0], "user") &&
+           !str_eq(tokens->item[1], "default");
+}
+
+/* Records the first line that other servers reject. */
+static void require_valkey_9(struct reader *reader, const struct source *source,
+                             const char *message)
+{
+    if (!reader->conf->valkey_9_problem)
+        reader->conf->valkey_9_problem =
+            xasprintf("%s:%d: %s", source->path, source->line, message);
 }
 
 static int reader_fail(struct reader *reader, int rc, const struct source *source,
@@ -380,66 +407,87 @@ static int reader_fail_file(struct reader *reader, int rc, const char *path,
     return rc;
 }
 
-static void add_save_points(struct redis_conf *conf, const sds *tokens, int count)
+/*
+ * The first `save` line replaces the default, and further ones add to it. But at the end of an
+ * included file, Redis 7 and later believe that they have read all files. Until the next `include`,
+ * each line then acts as CONFIG SET does, and replaces all earlier ones (setConfigSaveOption()).
+ */
+static void add_save_points(struct reader *reader, const struct strlist *tokens)
 {
-    if (count < 2 || !*tokens[1])
+    struct redis_conf *conf = reader->conf;
+    bool is_empty = tokens->count == 2 && !*tokens->item[1];
+
+    if (is_empty || reader->is_after_include || !reader->has_added_save_points)
         strlist_clear(&conf->save_points);
-    for (int i = 1; i < count && *tokens[i]; i++)
-        strlist_append(&conf->save_points, tokens[i], nullptr);
+    for (size_t i = 1; i < tokens->count && !is_empty; i++)
+        strlist_append(&conf->save_points, tokens->item[i], nullptr);
+    reader->has_added_save_points |= !reader->is_after_include;
+    conf->has_save_points = true;
 }
 
-static uint64_t hash_arguments(uint64_t hash, const sds *tokens, int count)
+static uint64_t hash_arguments(uint64_t hash, const struct strlist *tokens)
 {
-    for (int i = 1; i < count; i++)
-        hash = str_hash(str_hash(hash, tokens[i]), "\n");
+    for (size_t i = 1; i < tokens->count; i++)
+        hash = str_hash(str_hash(hash, tokens->item[i]), "\n");
     return hash;
 }
 
-static void add_user(struct redis_conf *conf, const sds *tokens, int count)
+static void add_user_or_role(struct redis_conf *conf, const struct strlist *tokens)
 {
+    const char *name = tokens->item[1];
+
     conf->users = xreallocarray(conf->users, conf->user_count + 1, sizeof(*conf->users));
     conf->users[conf->user_count++] =
-        (struct user){.id = redis_conf_user_id(tokens[1]),
-                      .checksum = hash_arguments(STR_HASH_START, tokens, count)};
+        (struct user){.id = is_role(tokens) ? redis_conf_role_id(name) : redis_conf_user_id(name),
+                      .checksum = hash_arguments(STR_HASH_START, tokens)};
+}
+
+/* Records the directives of which every line counts. Sentinel's keys consist of two tokens. */
+static void add_to_lists(struct reader *reader, struct strlist *tokens)
+{
+    struct redis_conf *conf = reader->conf;
+    char **item = tokens->item;
+
+    if (tokens->count > 2 && token_is(item[0], "sentinel")) {
+        cleanup_free char *key = xasprintf("%s %s", item[0], item[1]);
+
+        str_replace(&item[0], key);
+        if (token_is(item[1], "monitor"))
+            strlist_add(&conf->monitored, xstrdup(item[2]));
+    }
+    if (tokens->count > 1 && token_is(item[0], "loadmodule"))
+        strlist_add(&conf->modules, xstrdup(item[1]));
+    if (tokens->count > 1 && token_is(item[0], "logfile") && *item[1])
+        strlist_add(&conf->logfiles, resolve_path(conf->directory, item[1]));
+    if (token_is(item[0], "save"))
+        add_save_points(reader, tokens);
 }
 
 /*
- * Stores a setting and takes ownership of `tokens`. Only the `default` user's rules are kept,
- * because an aclfile may define many users. Sentinel's keys consist of two tokens.
+ * Stores a setting, and empties `tokens` if it keeps them. Only the `default` user's rules are
+ * kept, because an aclfile may define many users.
  */
-static int reader_add(struct reader *reader, const struct source *source, sds *tokens, int count)
+static int reader_add(struct reader *reader, const struct source *source, struct strlist *tokens)
 {
     struct redis_conf *conf = reader->conf;
     struct setting *setting, **slot;
 
-    if (!count || is_non_default_user(tokens, count)) {
-        if (count)
-            add_user(conf, tokens, count);
-        free_tokens(tokens, count);
+    if (is_role(tokens) || is_non_default_user(tokens)) {
+        add_user_or_role(conf, tokens);
         return 0;
     }
-    if (conf->count == SETTINGS_MAX || count > TOKENS_MAX) {
-        free_tokens(tokens, count);
+    if (conf->count == SETTINGS_MAX || tokens->count > TOKENS_MAX)
         return reader_fail(
             reader, -EFBIG, source,
             "more than 10000 settings in total, or more than 4000 arguments on this line");
-    }
-    if (count > 2 && token_is(tokens[0], "sentinel")) {
-        tokens[0] = sdscatfmt(tokens[0], " %s", tokens[1]);
-        if (token_is(tokens[1], "monitor"))
-            strlist_add(&conf->monitored, xstrdup(tokens[2]));
-    }
-    if (count > 1 && token_is(tokens[0], "loadmodule"))
-        strlist_add(&conf->modules, xstrdup(tokens[1]));
-    if (count > 1 && token_is(tokens[0], "logfile") && *tokens[1])
-        strlist_add(&conf->logfiles, resolve_path(conf->directory, tokens[1]));
-    if (token_is(tokens[0], "save"))
-        add_save_points(conf, tokens, count);
+    add_to_lists(reader, tokens);
     setting = xcalloc(1, sizeof(*setting));
-    *setting = (struct setting){.key = canonical_key(tokens[0]), .tokens = tokens, .count = count};
-    setting->is_included = source->depth > 0;
-    setting->checksum =
-        hash_arguments(STR_HASH_START + checksum_of(conf, tokens[0]), tokens, count);
+    *setting = (struct setting){
+        .key = redis_conf_canonical_key(tokens->item[0]),
+        .tokens = *tokens,
+        .is_included = source->depth > 0,
+        .checksum = hash_arguments(STR_HASH_START + checksum_of(conf, tokens->item[0]), tokens)};
+    *tokens = (struct strlist){};
     slot = tsearch(setting, &conf->settings, compare_keys);
     if (!slot)
         abort();
@@ -522,12 +570,14 @@ static int include_glob(struct reader *reader, const char *pattern, const struct
 
 static int include(struct reader *reader, const char *name, const struct source *source)
 {
-    cleanup_free char *path = nullptr;
+    cleanup_free char *path = resolve_path(reader->conf->directory, name);
+    int rc;
 
-    if (strpbrk(name, "*?["))
-        return include_glob(reader, name, source);
-    path = resolve_path(reader->conf->directory, name);
-    return read_file(reader, path, source, false);
+    reader->is_after_include = false;
+    rc = strpbrk(name, "*?[") ? include_glob(reader, name, source)
+                              : read_file(reader, path, source, false);
+    reader->is_after_include = true;
+    return rc;
 }
 
 /*
@@ -543,69 +593,85 @@ static void change_directory(struct redis_conf *conf, const char *dir)
         strlen(previous) < PATH_MAX ? resolve_path(previous, dir) : steal_pointer(&previous);
 }
 
-/*
- * Splits the arguments of `bind` if they share one pair of quotes, which Redis allows
- * (MULTI_ARG_CONFIG).
- */
-static sds *split_quoted_list(sds *tokens, int *count)
+/* The arguments of these directives may share one pair of quotes (MULTI_ARG_CONFIG). */
+static void split_quoted_list(struct strlist *tokens)
 {
-    cleanup_free char *line = nullptr;
-    sds *split;
-    int split_count;
+    static const char *const keys[] = {"bind", "oom-score-adj-values", "replicaof", "save",
+                                       nullptr};
+    cleanup_free char *key = redis_conf_canonical_key(tokens->item[0]);
+    struct strlist split = {};
 
-    if (*count != 2 || !token_is(tokens[0], "bind") || !strpbrk(tokens[1], " \t"))
-        return tokens;
-    line = xasprintf("%s %s", tokens[0], tokens[1]);
-    split = sdssplitargs(line, &split_count);
-    if (!split)
-        return tokens;
-    free_tokens(tokens, *count);
-    *count = split_count;
-    return split;
+    if (tokens->count != 2 || !str_is_one_of(key, keys) || !strpbrk(tokens->item[1], " \t"))
+        return;
+    strlist_append(&split, tokens->item[0], nullptr);
+    if (redis_conf_split_line(tokens->item[1], &split) == REDIS_QUOTING_UNBALANCED) {
+        strlist_clear(&split);
+        return;
+    }
+    strlist_clear(tokens);
+    *tokens = split;
 }
 
-static void add_to_outline(struct redis_conf *conf, const sds *tokens, int count)
+static void add_to_outline(struct redis_conf *conf, const struct strlist *tokens)
 {
     if (conf->outline.count == SETTINGS_MAX)
         return;
-    if (count == 2 && token_is(tokens[0], "include"))
-        strlist_add(&conf->outline, xasprintf("include %s", tokens[1]));
-    else if (count > 1 && !token_is(tokens[0], "user"))
-        strlist_add(&conf->outline, xstrdup(tokens[0]));
+    if (tokens->count == 2 && token_is(tokens->item[0], "include"))
+        strlist_add(&conf->outline, xasprintf("include %s", tokens->item[1]));
+    else if (tokens->count > 1 && !token_is(tokens->item[0], "user") && !is_role(tokens))
+        strlist_add(&conf->outline, xstrdup(tokens->item[0]));
 }
 
-/*
- * Parses one line. An aclfile contains only `user` lines, which are split at spaces without quoting
- * (ACLLoadFromFile()).
- */
+/* The lines of an aclfile are split at spaces, without quoting (ACLLoadFromFile()). */
+static int split_acl_line(struct reader *reader, const char *line, const struct source *source,
+                          struct strlist *tokens)
+{
+    static const char problem[] = "expected \"user NAME ...\"";
+
+    for (const char *word = line, *end; word; word = *end ? end + 1 : nullptr) {
+        end = strchrnul(word, ' ');
+        strlist_add(tokens, xstrndup(word, (size_t)(end - word)));
+    }
+    if (tokens->count > 1 && str_eq(tokens->item[0], "role"))
+        require_valkey_9(reader, source, problem);
+    else if (tokens->count < 2 || !str_eq(tokens->item[0], "user"))
+        return reader_fail(reader, -EINVAL, source, problem);
+    return 0;
+}
+
+static int split_line(struct reader *reader, const char *line, const struct source *source,
+                      struct strlist *tokens)
+{
+    enum redis_quoting quoting = redis_conf_split_line(line, tokens);
+
+    if (quoting == REDIS_QUOTING_UNBALANCED)
+        return reader_fail(reader, -EINVAL, source, "unbalanced quotes");
+    if (quoting == REDIS_QUOTING_JOINED)
+        require_valkey_9(reader, source, "expected a space after the closing quote");
+    return 0;
+}
+
 static int read_line(struct reader *reader, const char *line, const struct source *source)
 {
-    int count = 0, rc;
-    sds *tokens = source->is_acl ? sdssplitlen(line, (int)strlen(line), " ", 1, &count)
-                                 : sdssplitargs(line, &count);
+    cleanup_secrets struct strlist tokens = {};
+    int rc = source->is_acl ? split_acl_line(reader, line, source, &tokens)
+                            : split_line(reader, line, source, &tokens);
 
     if (source->line == reader->wanted_number && str_eq(line, reader->wanted) && !reader->found_in)
         reader->found_in = xstrdup(source->path);
-    if (!tokens)
-        return reader_fail(reader, -EINVAL, source, "unbalanced quotes");
-    if (source->is_acl && (count < 2 || !str_eq(tokens[0], "user"))) {
-        free_tokens(tokens, count);
-        return reader_fail(reader, -EINVAL, source, "expected \"user NAME ...\"");
-    }
-    if (reader->wanted_directive && count > 0 && !reader->place &&
-        token_is(tokens[0], reader->wanted_directive))
-        reader->place = xasprintf("%s line %d", source->path, source->line);
-    tokens = split_quoted_list(tokens, &count);
-    if (count > 0 && source->depth == 0)
-        add_to_outline(reader->conf, tokens, count);
-    if (count == 2 && token_is(tokens[0], "include")) {
-        rc = include(reader, tokens[1], source);
-        free_tokens(tokens, count);
+    if (rc || !tokens.count)
         return rc;
-    }
-    if (count == 2 && token_is(tokens[0], "dir"))
-        change_directory(reader->conf, tokens[1]);
-    return reader_add(reader, source, tokens, count);
+    if (reader->wanted_directive && !reader->place &&
+        token_is(tokens.item[0], reader->wanted_directive))
+        reader->place = xasprintf("%s line %d", source->path, source->line);
+    split_quoted_list(&tokens);
+    if (source->depth == 0)
+        add_to_outline(reader->conf, &tokens);
+    if (tokens.count == 2 && token_is(tokens.item[0], "include"))
+        return include(reader, tokens.item[1], source);
+    if (tokens.count == 2 && token_is(tokens.item[0], "dir"))
+        change_directory(reader->conf, tokens.item[1]);
+    return reader_add(reader, source, &tokens);
 }
 
 /* Trims whitespace from both ends of a line, in place. */
@@ -637,7 +703,9 @@ static int read_file(struct reader *reader, const char *path, const struct sourc
                            "includes are circular or nested more than 16 deep");
     if (reader->files++ == FILES_MAX)
         return reader_fail(reader, -EFBIG, parent, "includes more than 1000 files in total");
-    rc = file_read(path, TEXT_MAX - reader->text, &text);
+    rc = redis_conf_read_text(path, TEXT_MAX - reader->text, &text, &source.line);
+    if (rc == -EILSEQ)
+        return reader_fail(reader, -EINVAL, &source, REDIS_CONF_NUL_PROBLEM);
     if (rc)
         return reader_fail_file(reader, rc, path, parent);
     strlist_append(&reader->conf->files, path, nullptr);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Parses redis.conf and sentinel.conf as the servers do. Quotes and escapes are handled by
- * hiredis's sdssplitargs(), which Redis itself uses. `include` supports globs, keys are
+ * Parses redis.conf and sentinel.conf as the servers do. `include` supports globs, keys are
  * case-insensitive, and later lines override earlier ones. This module never writes a file.
  */
 #ifndef RHA_LIB_REDIS_CONF_H
@@ -19,14 +18,23 @@ struct redis_conf;
  * server, a relative path starts at the last `dir`. Before the first `dir` it starts at "/", where
  * proc_start() starts a server.
  *
- * Returns 0, -ELOOP if includes are circular or too deep, -EINVAL for unbalanced quotes or a file
- * that is not regular, or another negative errno value. On failure *problem names the file, the
- * line number and the cause, but never the contents of the line. The caller frees it.
+ * Returns 0, -ELOOP if includes are circular or too deep, -EINVAL for unbalanced quotes, a NUL byte
+ * or a file that is not regular, or another negative errno value. On failure *problem names the
+ * file, the line number and the cause, but never the contents of the line. The caller frees it.
  */
 [[nodiscard]] int redis_conf_read(const char *path, const struct privileges *privileges,
                                   struct redis_conf **conf, char **problem);
 void redis_conf_free(struct redis_conf **conf); /* Sets *conf to NULL. */
 #define cleanup_redis_conf __attribute__((cleanup(redis_conf_free)))
+
+/*
+ * The files may use the grammar of any server. Returns the problem that one other than Valkey 9 or
+ * later has with them, in the same form, or NULL. `conf` owns it.
+ */
+const char *redis_conf_problem_without_valkey_9(const struct redis_conf *conf);
+
+/* Returns the name that stands for all aliases of a setting, in lower case. The caller frees it. */
+char *redis_conf_canonical_key(const char *name);
 
 /*
  * Returns the file, either `path` or one of its includes, that has `line` at line `number`. The
@@ -60,7 +68,7 @@ int redis_conf_number(const struct redis_conf *conf, const char *key, int min, i
 bool redis_conf_is_persistent(const struct redis_conf *conf);
 /* Returns true for `appendonly yes` and `appendfsync always`, as in the profile `durable`. */
 bool redis_conf_syncs_every_write(const struct redis_conf *conf);
-/* Returns what all `save` lines add up to, as a value for CONFIG SET. The caller frees it. */
+/* Returns the save points of the `save` lines, as a value for CONFIG SET. The caller frees it. */
 char *redis_conf_save_points(const struct redis_conf *conf);
 /*
  * Returns the server's working directory after all `dir` lines, each of which may be relative to
@@ -84,8 +92,9 @@ bool redis_conf_is_included(const struct redis_conf *conf, const char *key);
  */
 bool redis_conf_may_be_rewritten(const struct redis_conf *conf, const char *key);
 /*
- * Returns the names of the first 10000 directives of the main file, in order and except for `user`.
- * Only `include` is followed by its argument, so the list has no secrets. `conf` owns it.
+ * Returns the names of the first 10000 directives of the main file, in order and except for `user`
+ * and `role`. Only `include` is followed by its argument, so the list has no secrets. `conf` owns
+ * it.
  */
 const struct strlist *redis_conf_outline(const struct redis_conf *conf);
 
@@ -104,14 +113,15 @@ const struct strlist *redis_conf_modules(const struct redis_conf *conf);
 const struct strlist *redis_conf_logfiles(const struct redis_conf *conf);
 
 /*
- * Appends "ID CHECKSUM", in decimal, for each setting that has a line and for each ACL user. The
- * checksum covers all lines for it, in order. It does not resist an attacker, so the list
+ * Appends "ID CHECKSUM", in decimal, for each setting that has a line and for each ACL user and
+ * role. The checksum covers all lines for it, in order. It does not resist an attacker, so the list
  * must be kept as secret as the passwords. `conf` may be NULL.
  */
 void redis_conf_checksums(const struct redis_conf *conf, struct strlist *checksums);
 /* These return the ID in that list. The aliases of a setting share one. */
 uint64_t redis_conf_setting_id(const char *key);
 uint64_t redis_conf_user_id(const char *name);
+uint64_t redis_conf_role_id(const char *name);
 
 /* Returns true if `conf`, which may be NULL, defines this user other than `default`. */
 bool redis_conf_has_user(const struct redis_conf *conf, const char *name);

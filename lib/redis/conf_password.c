@@ -6,8 +6,8 @@
 #include "lib/redis/conf_password.h"
 
 #include "lib/base/str.h"
+#include "lib/redis/conf_text.h"
 #include "lib/redis/credentials.h"
-#include <hiredis/sds.h>
 #include <openssl/sha.h>
 #include <string.h>
 
@@ -64,23 +64,11 @@ static void split_lines(const char *text, struct strlist *lines)
     }
 }
 
-static void split_words(const char *line, struct strlist *words)
-{
-    int count = 0;
-    sds *tokens = sdssplitargs(line, &count);
-
-    for (int i = 0; i < count; i++) {
-        strlist_add(words, xstrdup(tokens[i]));
-        explicit_bzero(tokens[i], sdslen(tokens[i]));
-    }
-    sdsfreesplitres(tokens, count);
-}
-
 static bool is_selected(const struct selector *selector, const char *line)
 {
     cleanup_secrets struct strlist words = {};
 
-    split_words(line, &words);
+    redis_conf_split_line(line, &words);
     for (size_t i = 0; words.count && selector->keys[i]; i++) {
         if (!strcasecmp(words.item[0], selector->keys[i]))
             return true;
@@ -148,7 +136,7 @@ static char *remove_passwords(const char *line)
     cleanup_secrets struct strlist words = {};
     cleanup_strlist struct strlist kept = {};
 
-    split_words(line, &words);
+    redis_conf_split_line(line, &words);
     strlist_append(&kept, "user", words.item[1], nullptr);
     for (size_t i = 2; i < words.count; i++) {
         const char *rule = words.item[i];

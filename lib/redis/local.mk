@@ -5,6 +5,7 @@ lib_librha_a_SOURCES += \
 	%D%/client.c %D%/client.h \
 	%D%/conf.c %D%/conf.h \
 	%D%/conf_password.c %D%/conf_password.h \
+	%D%/conf_text.c %D%/conf_text.h \
 	%D%/credentials.c %D%/credentials.h \
 	%D%/empty_sync.c %D%/empty_sync.h \
 	%D%/info.c %D%/info.h \

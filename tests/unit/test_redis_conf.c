@@ -97,6 +97,9 @@ static void legacy_and_valkey_aliases_are_one_key(void **state)
         {"replicaof", "slaveof"},
         {"masterauth", "primaryauth"},
         {"masteruser", "primaryuser"},
+        {"slowlog-max-len", "commandlog-slow-execution-max-len"},
+        {"slowlog-log-slower-than", "commandlog-execution-slower-than"},
+        {"server-cpulist", "server_cpulist"},
         {"replica-priority", "slave-priority"},
         {"min-replicas-to-write", "min-slaves-to-write"},
         {"min-replicas-max-lag", "min-slaves-max-lag"},
@@ -151,24 +154,82 @@ static char *server_value(const struct redis_endpoint *endpoint, const char *key
     return steal_pointer(&reply.item[1]);
 }
 
-/* Asserts that a real server and our parser read the same value. */
-static void assert_server_agrees(const char *key, const char *line)
+/* Returns a setting of a real server that is started with this file. The caller frees it. */
+static char *value_after_start(const char *key, const char *text)
 {
-    cleanup_free char *path = conf_file("redis.conf", line), *socket = scratch_path("redis.sock");
-    cleanup_redis_conf struct redis_conf *conf = conf_of(line);
+    cleanup_free char *path = conf_file("redis.conf", text), *socket = scratch_path("redis.sock");
     const char *const argv[] = {"redis-server", path,   "--port", "0",
                                 "--unixsocket", socket, nullptr};
     struct redis_endpoint endpoint = {.unix_path = socket};
-    cleanup_free char *actual = nullptr;
     pid_t pid = server_spawn(argv);
+    char *value;
 
     wait_for(redis_responds(&endpoint));
-    actual = server_value(&endpoint, key);
+    value = server_value(&endpoint, key);
+    server_kill(pid);
+    return value;
+}
+
+/* Asserts that a real server and our parser read the same value. */
+static void assert_server_agrees(const char *key, const char *line)
+{
+    cleanup_redis_conf struct redis_conf *conf = conf_of(line);
+    cleanup_free char *actual = value_after_start(key, line);
+
     if (redis_conf_value(conf, key))
         assert_string_equal(redis_conf_value(conf, key), actual);
     else
         assert_string_equal(actual, ""); /* An empty value is the same as unset. */
-    server_kill(pid);
+}
+
+static void save_points_match_the_server(void **state)
+{
+    static const char *const files[] = {
+        "save 1 1\nsave 2 2\n",
+        "save 1 1\nsave\n",
+        "save \"1 1\"\nsave \"\"\nsave '2 2' \n",
+        "save 1 1\ninclude empty.conf\nsave 2 2\nsave 3 3\n",
+        "save 1 1\ninclude none*.conf\nsave 2 2\n",
+        "save 1 1\ninclude saves.conf\n",
+        "include saves.conf\nsave\n",
+        "include empty.conf\nsave 1 1\ninclude saves.conf\n",
+        "save 1 1\ninclude empty.conf\nsave 2 2\ninclude s*.conf\n",
+    };
+
+    conf_write("empty.conf", "");
+    conf_write("saves.conf", "save 8 8\nsave 9 9\n");
+    for (size_t i = 0; i < ARRAY_SIZE(files); i++) {
+        cleanup_free char *text = xasprintf("dir %s\n%s", scratch_dir, files[i]);
+        cleanup_redis_conf struct redis_conf *conf = conf_of(text);
+        cleanup_free char *ours = redis_conf_save_points(conf);
+        cleanup_free char *actual = value_after_start("save", text);
+
+        assert_string_equal(ours, actual);
+        assert_int_equal(redis_conf_is_persistent(conf), *actual != '\0');
+    }
+}
+
+/* Valkey joins quoted parts since version 9.0, and has roles since 9.2. */
+static void grammar_of_valkey_9_is_read(void **state)
+{
+    cleanup_free char *users = conf_file("users.acl", "role reader ~* +@read\nuser a on\n");
+    cleanup_free char *text = xasprintf("requirepass \"a \\\"\"b'c d'\naclfile %s\n", users);
+    cleanup_redis_conf struct redis_conf *conf = conf_of(text);
+
+    assert_string_equal(redis_conf_value(conf, "requirepass"), "a \"bc d");
+    assert_true(redis_conf_has_user(conf, "a"));
+    assert_false(redis_conf_has_user(conf, "reader"));
+    assert_non_null(strstr(redis_conf_problem_without_valkey_9(conf),
+                           "redis.conf:1: expected a space after the closing quote"));
+}
+
+static void several_arguments_may_share_their_quotes(void **state)
+{
+    cleanup_redis_conf struct redis_conf *conf =
+        conf_of("oom-score-adj-values \"0 200 800\"\nslaveof 'n1 6379'\n");
+
+    assert_string_equal(redis_conf_argument(conf, "oom-score-adj-values", 0), "0");
+    assert_string_equal(redis_conf_value(conf, "replicaof"), "n1");
 }
 
 /* The aliases are checked against a real server. */
@@ -198,7 +259,7 @@ static void unbalanced_quotes_are_reported_without_contents(void **state)
     cleanup_free char *path = conf_file("redis.conf", "port 1\n\n# x\nrequirepass \"secret\n");
 
     assert_rejected(path, -EINVAL, "@:4: unbalanced quotes");
-    assert_int_equal(file_write_atomic(path, "requirepass \"secret\"x\n", 0600), 0);
+    assert_int_equal(file_write_atomic(path, "requirepass \"secret\"x'\n", 0600), 0);
     assert_rejected(path, -EINVAL, "@:1: unbalanced quotes");
 }
 
@@ -578,6 +639,9 @@ int main(void)
         cmocka_unit_test_setup(repeated_lines_are_not_limited, scratch_empty),
         cmocka_unit_test_setup(legacy_and_valkey_aliases_are_one_key, scratch_empty),
         cmocka_unit_test_setup(aliases_match_the_server, scratch_empty),
+        cmocka_unit_test_setup(save_points_match_the_server, scratch_empty),
+        cmocka_unit_test_setup(grammar_of_valkey_9_is_read, scratch_empty),
+        cmocka_unit_test_setup(several_arguments_may_share_their_quotes, scratch_empty),
         cmocka_unit_test_setup(arguments_are_returned_individually, scratch_empty),
         cmocka_unit_test_setup(quotes_and_escapes_match_the_server, scratch_empty),
         cmocka_unit_test_setup(unbalanced_quotes_are_reported_without_contents, scratch_empty),

@@ -15,6 +15,7 @@
 #include "lib/ha/resource/product.h"
 #include "lib/ha/scratch/scratch.h"
 #include "lib/ha/scratch/startable.h"
+#include "lib/redis/conf_text.h"
 #include <errno.h>
 #include <fnmatch.h>
 #include <glob.h>
@@ -59,8 +60,10 @@ static const char *write_copy(const struct trial *trial, const char *original, c
     {
         cleanup_privileges struct privileges before = privileges_assume(user);
 
-        rc = file_read(original, TEXT_MAX, &text);
+        rc = redis_conf_read_text(original, TEXT_MAX, &text, nullptr);
     }
+    if (rc == -EILSEQ)
+        return text_format("%s " REDIS_CONF_NUL_PROBLEM, original);
     if (rc)
         return text_format("Redis's user cannot read %s: %s", original, strerror(-rc));
     result =

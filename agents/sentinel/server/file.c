@@ -11,6 +11,7 @@
 #include "config.h"
 #include "lib/base/file.h"
 #include "lib/ha/resource/address.h"
+#include "lib/redis/conf_text.h"
 #include <errno.h>
 #include <string.h>
 #include <strings.h>
@@ -98,13 +99,13 @@ static int copy_config(const struct sentinel_server *server, const struct sentin
 {
     cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
     cleanup_free char *text = nullptr;
-    int rc = file_read(server->params->config, CONFIG_FILE_MAX, &text);
+    int rc = redis_conf_read_text(server->params->config, CONFIG_FILE_MAX, &text, nullptr);
     char *rest = text, *line;
 
     while ((line = strsep(&rest, "\n"))) {
         cleanup_strlist struct strlist tokens = {};
 
-        strlist_split(line, &tokens);
+        redis_conf_split_line(line, &tokens);
         fprintf(out, "%s\n", is_omitted(&tokens, server, redis) ? "" : line);
     }
     return rc;

@@ -15,6 +15,7 @@
 #include "lib/ha/resource/address.h"
 #include "lib/ha/resource/process.h"
 #include "lib/ha/resource/product.h"
+#include "lib/ha/resource/versions.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/process/listeners.h"
 #include "lib/redis/tls.h"
@@ -323,9 +324,21 @@ static enum ocf_exit validate_paths(const struct redis_server *server, const cha
     return OCF_SUCCESS;
 }
 
+/* If the version is unknown, the server will judge its files itself. */
+static bool may_be_valkey_9(const struct redis_server *server)
+{
+    cleanup_free char *version = nullptr;
+
+    if (product_of(server->binary) != &products[PRODUCT_VALKEY])
+        return false;
+    version = software_query_version(SOFTWARE_REDIS, server->binary, &server->privileges);
+    return !version || strverscmp(version, "9") >= 0;
+}
+
 static enum ocf_exit validate_config(const struct redis_server *server)
 {
     const char *user = server_user(server->params->user, server->binary);
+    const char *problem;
     int rc;
 
     if (!server->config)
@@ -339,6 +352,9 @@ static enum ocf_exit validate_config(const struct redis_server *server)
     if (!server->conf)
         return ocf_fail(ocf_exit_from_errno(server->conf_error), "config: %s",
                         server->conf_problem);
+    problem = redis_conf_problem_without_valkey_9(server->conf);
+    if (problem && !may_be_valkey_9(server))
+        return ocf_fail(OCF_ERR_ARGS, "config: %s", problem);
     return validate_paths(server, user);
 }
 
