@@ -3,6 +3,7 @@ lib_librha_a_SOURCES += \
 	%D%/aof.c %D%/aof.h \
 	%D%/async.c %D%/async.h \
 	%D%/client.c %D%/client.h \
+	%D%/client_list.c %D%/client_list.h \
 	%D%/conf.c %D%/conf.h \
 	%D%/conf_password.c %D%/conf_password.h \
 	%D%/conf_text.c %D%/conf_text.h \

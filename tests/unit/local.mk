@@ -10,6 +10,7 @@ unit_tests = \
 	%D%/test_cli_plan \
 	%D%/test_cli_report \
 	%D%/test_cli_save_fit \
+	%D%/test_client_list \
 	%D%/test_clock \
 	%D%/test_cpg_group \
 	%D%/test_credentials \

@@ -49,24 +49,12 @@ static int find_local_clients(const struct redis_server *server, struct local_cl
     return tcp_sockets_visit(AF_INET, 1 << TCP_ESTABLISHED, 0, add_local_client, local);
 }
 
-/* Returns a field of a line of CLIENT LIST, without a subcommand, or "" if it is missing. */
-static const char *client_field(const char *line, const char *name)
-{
-    const char *value = strstr(line, text_format(" %s=", name));
-
-    if (!value)
-        return "";
-    value = strchr(value, '=') + 1;
-    return text_format("%.*s", (int)strcspn(value, " |"), value);
-}
-
 /* Returns true if both ends of the connection have the same IP address, as the gate's do. */
-static bool is_from_own_address(const char *line)
+static bool is_from_own_address(const struct client_entry *client)
 {
-    const char *address = client_field(line, "addr"), *colon = strrchr(address, ':');
+    const char *address = client->address, *colon = strrchr(address, ':');
 
-    return colon &&
-           strncmp(address, client_field(line, "laddr"), (size_t)(colon - address) + 1) == 0;
+    return colon && strncmp(address, client->local_address, (size_t)(colon - address) + 1) == 0;
 }
 
 static bool is_server_address(const struct report *report, const char *host)
@@ -79,33 +67,29 @@ static bool is_server_address(const struct report *report, const char *host)
 }
 
 /* Returns true if the connection may be that of a helper daemon, Sentinel or health check. */
-static bool may_be_ours(const char *line, bool is_from_node)
+static bool may_be_ours(const struct client_entry *client, bool is_from_node)
 {
-    if (client_is_sentinel(line))
+    if (client_is_sentinel(client))
         return true;
-    if (!is_from_node && parse_leading(client_field(line, "age"), INT64_MAX) > BRIEF_S)
+    if (!is_from_node && client->age_s > BRIEF_S)
         return false;
-    return client_has_cluster_command(line);
+    return client_has_cluster_command(client);
 }
 
-/* Returns the address of the client in this line if it bypasses the gate, and otherwise NULL. */
-static const char *direct_address(const char *line, const struct local_clients *local,
-                                  const struct report *report)
+/* Returns the address of the client if it bypasses the gate, and otherwise NULL. */
+static const char *direct_address(const struct client_entry *client,
+                                  const struct local_clients *local, const struct report *report)
 {
-    const char *address = client_field(line, "addr");
-    char host[INET6_ADDRSTRLEN];
-    uint16_t port;
+    char host[HOST_PORT_SIZE];
+    int port;
 
-    if (!*address)
-        return nullptr;
-    if (strchr(client_field(line, "flags"), 'U'))
-        return may_be_ours(line, true) ? nullptr : "the Unix socket";
-    if (sscanf(address, *address == '[' ? "[%45[0-9a-f:.]]:%hu" : "%45[0-9.]:%hu", host, &port) !=
-        2)
+    if (client_has_flag(client, CLIENT_UNIX_SOCKET))
+        return may_be_ours(client, true) ? nullptr : "the Unix socket";
+    if (!parse_host_port(client->address, host, &port))
         return "an unknown address";
-    if (is_from_own_address(line) && !local->has_port[port])
+    if (is_from_own_address(client) && !local->has_port[port])
         return nullptr;
-    if (may_be_ours(line, is_from_own_address(line) || is_server_address(report, host)))
+    if (may_be_ours(client, is_from_own_address(client) || is_server_address(report, host)))
         return nullptr;
     return text_format("%s", host);
 }
@@ -115,6 +99,7 @@ void report_direct_clients(const struct redis_server *server, struct redis_clien
 {
     cleanup_free struct local_clients *local = xcalloc(1, sizeof(*local));
     cleanup_strlist struct strlist reply = {}, addresses = {};
+    struct client_entry entry;
     struct report report;
     int64_t count = 0;
 
@@ -124,8 +109,8 @@ void report_direct_clients(const struct redis_server *server, struct redis_clien
         return;
     if (find_local_clients(server, local) < 0)
         return;
-    for (char *rest = reply.item[0], *line; (line = strsep(&rest, "\n"));) {
-        const char *address = direct_address(line, local, &report);
+    for (char *rest = reply.item[0]; client_list_next(&rest, &entry);) {
+        const char *address = direct_address(&entry, local, &report);
 
         if (!address)
             continue;

@@ -85,6 +85,17 @@ def producer(connect, command):
     return ", ".join(sorted(errors)) or "no error reply"
 
 
+def tracking_reader(connect, command):
+    """Works like late_reader, with client-side caching."""
+
+    def connect_and_track(*args):
+        connection = connect(*args)
+        connection.call("CLIENT", "TRACKING", "ON")
+        return connection
+
+    return late_reader(connect_and_track, command)
+
+
 class Client:
     def __init__(self, process):
         self.process = process

@@ -8,6 +8,7 @@
 #include "agents/haproxy/server/configuration.h"
 #include "agents/haproxy/server/stats.h"
 #include "lib/ha/redis_resource/running/acl_check.h"
+#include "lib/redis/client_list.h"
 #include "lib/redis/conf_password.h"
 #include <errno.h>
 #include <string.h>
@@ -247,17 +248,19 @@ const char *password_check_replicas(const struct password_run *run)
 {
     cleanup_strlist struct strlist reply = {};
     const char *problem = run_locally(run, "CLIENT LIST TYPE replica", &reply);
-    char *rest = reply.count ? reply.item[0] : nullptr, *line, address[HOST_PORT_SIZE] = "";
+    char *rest = reply.count ? reply.item[0] : nullptr;
+    struct client_entry replica;
 
-    while (!problem && (line = strsep(&rest, "\n"))) {
-        if (!strstr(line, " user=default "))
-            continue;
-        (void)sscanf(line, "id=%*s addr=%63s", address);
-        problem = text_format(
-            "the replica at %s is logged in as the default user, and would lose its link. If it "
-            "belongs "
-            "to this cluster, repeat the step `use` on its node. Otherwise give it another user",
-            address);
+    while (!problem && client_list_next(&rest, &replica)) {
+        if (replica.misread)
+            problem = text_format("the users of the replicas are unknown: the field `%s` of CLIENT "
+                                  "LIST was not understood",
+                                  replica.misread);
+        else if (str_eq(replica.user, "default"))
+            problem = text_format("the replica at %s is logged in as the default user, and would "
+                                  "lose its link. If it belongs to this cluster, repeat the step "
+                                  "`use` on its node. Otherwise give it another user",
+                                  replica.address);
     }
     return problem;
 }

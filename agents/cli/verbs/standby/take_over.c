@@ -139,14 +139,22 @@ static int check_no_sentinels(struct site *site)
 {
     const char *reply;
     const char *problem = site_command(site, ARGV("CLIENT", "LIST", "TYPE", "pubsub"), &reply);
+    cleanup_free char *text = problem ? nullptr : xstrdup(reply);
+    struct client_entry client;
 
     if (problem)
         return refuse_unchanged("it is unknown whether Sentinels manage %s: %s", site->upstream,
                                 problem);
-    if (client_is_sentinel(reply))
-        return refuse_unchanged("Sentinels still manage %s, and would promote one of its replicas. "
-                                "Stop them, or run SENTINEL REMOVE on each",
-                                site->upstream);
+    for (char *rest = text; client_list_next(&rest, &client);) {
+        if (client.misread)
+            return refuse_unchanged("it is unknown whether Sentinels manage %s: the field `%s` of "
+                                    "CLIENT LIST was not understood",
+                                    site->upstream, client.misread);
+        if (client_is_sentinel(&client))
+            return refuse_unchanged("Sentinels still manage %s, and would promote one of its "
+                                    "replicas. Stop them, or run SENTINEL REMOVE on each",
+                                    site->upstream);
+    }
     return CLI_DONE;
 }
 

@@ -54,26 +54,24 @@ struct lost_nodes {
 /* ---- Closing ---- */
 
 /*
- * Returns false if a line of CLIENT LIST may describe replication, Sentinel or our own programs. An
+ * Returns false if the client may be replication, Sentinel or our own programs. An
  * application that is taken for one of them is neither subscribed nor waiting for a job.
  */
-static bool is_application(const char *client)
+static bool is_application(const struct client_entry *client)
 {
-    if (strstr(client, " flags=S") || strstr(client, " flags=M") || client_is_sentinel(client))
+    if (client_has_flag(client, CLIENT_REPLICA) || client_has_flag(client, CLIENT_PRIMARY))
         return false;
-    return strstr(client, " flags=P") || !client_has_cluster_command(client);
+    if (client_is_sentinel(client))
+        return false;
+    return client_has_flag(client, CLIENT_SUBSCRIBER) || !client_has_cluster_command(client);
 }
 
-static bool is_from_peer(const struct peer *peer, const char *client)
+static bool is_from_peer(const struct peer *peer, const struct client_entry *client)
 {
-    for (size_t i = 0; i < peer->hosts.count; i++) {
-        const char *host = peer->hosts.item[i];
-        cleanup_free char *field = xasprintf(strchr(host, ':') ? " addr=[%s]:" : " addr=%s:", host);
+    char host[HOST_PORT_SIZE];
+    int port;
 
-        if (strstr(client, field))
-            return true;
-    }
-    return false;
+    return parse_host_port(client->address, host, &port) && strlist_contains(&peer->hosts, host);
 }
 
 static void on_killed(void *data, const struct redis_reply *reply);
@@ -115,7 +113,9 @@ static void on_client_list(void *data, const struct redis_reply *reply)
 {
     struct peer *peer = data;
     cleanup_free char *text = nullptr;
-    char *rest, *client, id[24];
+    const char *misread = nullptr;
+    struct client_entry client;
+    char *rest;
 
     if (reply->rc || !reply->text) {
         log_warning("cannot close the connections of %s, because CLIENT LIST failed: %s",
@@ -125,12 +125,16 @@ static void on_client_list(void *data, const struct redis_reply *reply)
     strlist_clear(&peer->ids);
     peer->next_id = 0;
     rest = text = xstrdup(reply->text);
-    while ((client = strsep(&rest, "\n"))) {
-        if (!is_from_peer(peer, client) || !is_application(client))
-            continue;
-        if (sscanf(client, "id=%23[0-9]", id) == 1)
-            strlist_add(&peer->ids, xstrdup(id));
+    while (client_list_next(&rest, &client)) {
+        if (client.misread)
+            misread = client.misread;
+        else if (is_from_peer(peer, &client) && is_application(&client))
+            strlist_add(&peer->ids, xstrdup(client.id));
     }
+    if (misread)
+        log_warning("cannot close all connections of %s: the field `%s` of CLIENT LIST was not "
+                    "understood",
+                    peer->node->name, misread);
     log_notice("closing the connections that %s has left on the server: %zu", peer->node->name,
                peer->ids.count);
     kill_next_clients(peer);

@@ -27,6 +27,7 @@
 #include "lib/base/log.h"
 #include "lib/ha/routing/route.h"
 #include "lib/process/connections.h"
+#include "lib/redis/client_list.h"
 #include "lib/redis/info.h"
 #include <errno.h>
 #include <inttypes.h>
@@ -170,17 +171,6 @@ static void on_replica_info(void *query, const struct redis_reply *reply)
 }
 
 /*
- * Returns true if a line of CLIENT LIST shows that the server waits for room in the socket, or has
- * just produced a reply that exceeds the client's fixed buffer.
- */
-static bool has_pending_reply(const char *client)
-{
-    if (strstr(client, " events=rw ") || strstr(client, " events=w "))
-        return true;
-    return strstr(client, " oll=") && !strstr(client, " oll=0 ");
-}
-
-/*
  * Updates the slow readers from the reply to CLIENT LIST. Reads continue during a pause, so there
  * may always be some pending reply. Only clients that have had one in every round are waited for.
  */
@@ -189,14 +179,13 @@ static void update_slow_readers(struct drain *drain, const char *client_list)
     cleanup_free char *text = xstrdup(client_list);
     bool is_first_round = !drain->slow_readers.count;
     struct strlist remaining = {};
-    char *rest = text, *client;
+    struct client_entry client;
 
-    while ((client = strsep(&rest, "\n"))) {
-        if (!has_pending_reply(client))
+    for (char *rest = text; client_list_next(&rest, &client);) {
+        if (!client_has_pending_reply(&client))
             continue;
-        client[strcspn(client, " ")] = '\0';
-        if (is_first_round || strlist_contains(&drain->slow_readers, client))
-            strlist_add(&remaining, xstrdup(client));
+        if (is_first_round || strlist_contains(&drain->slow_readers, client.id))
+            strlist_add(&remaining, xstrdup(client.id));
     }
     strlist_clear(&drain->slow_readers);
     drain->slow_readers = remaining;
@@ -260,12 +249,10 @@ static bool is_pausing_for_handover(const struct protocol *p)
 static bool has_client_awaiting_reply(const char *client_list)
 {
     cleanup_free char *text = xstrdup(client_list);
-    char *rest = text, *client;
+    struct client_entry client;
 
-    while ((client = strsep(&rest, "\n"))) {
-        bool awaits_replicas = strstr(client, " flags=b ") && strstr(client, " cmd=wait");
-
-        if (awaits_replicas || has_pending_reply(client))
+    for (char *rest = text; client_list_next(&rest, &client);) {
+        if (client_awaits_replicas(&client) || client_has_pending_reply(&client))
             return true;
     }
     return false;
