@@ -10,6 +10,7 @@ lib_librha_a_SOURCES += \
 	%D%/credentials.c %D%/credentials.h \
 	%D%/empty_sync.c %D%/empty_sync.h \
 	%D%/info.c %D%/info.h \
+	%D%/log_line.c %D%/log_line.h \
 	%D%/password_input.c %D%/password_input.h \
 	%D%/snapshot.c %D%/snapshot.h \
 	%D%/tls.c %D%/tls.h \

@@ -37,6 +37,7 @@ unit_tests = \
 	%D%/test_haproxy_stats \
 	%D%/test_haproxy_writer \
 	%D%/test_log \
+	%D%/test_log_parser \
 	%D%/test_loop \
 	%D%/test_memory \
 	%D%/test_meta \

@@ -148,7 +148,7 @@ static bool needs_other_program(const struct redis_server *server, const char *c
 {
     cleanup_strlist struct strlist settings = {};
 
-    if (!strcasestr(cause, "unknown command"))
+    if (!strcasestr(cause, "unknown command") && !strstr(cause, REDIS_LOG_AOF_COMMAND_ERROR))
         return strcasestr(cause, "module") || strstr(cause, "version");
     redis_data_configured(server, &settings);
     return !aof_check_is_malformed(server, &settings);
@@ -221,8 +221,7 @@ static enum ocf_exit report_startup_exit(const struct redis_server *server, off_
     if (advice)
         return ocf_fail(OCF_ERR_GENERIC, "%s", advice);
     return ocf_fail(OCF_ERR_GENERIC, "the server exited: %s%s%s%s%s",
-                    redis_sandbox_hint(server, cause),
-                    cause ? cause : "no output, so the cause is not known",
+                    redis_sandbox_hint(server, cause), cause ? cause : "it has logged no error",
                     cause ? "" : server_audit_hint(), log ? "; see " : "", log ? log : "");
 }
 

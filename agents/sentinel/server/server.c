@@ -11,6 +11,7 @@
 #include "lib/ha/resource/product.h"
 #include "lib/pacemaker/effective.h"
 #include "lib/process/run.h"
+#include "lib/redis/log_line.h"
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
@@ -197,14 +198,17 @@ static enum ocf_exit report_failed_launch(const struct sentinel_server *server, 
 {
     cleanup_free char *output = server_log_since(server->log_path, log_offset);
     const char *position = strstr(output, "at line ");
-    const char *last = run_last_line(&(struct run_result){.output = output}); /* Splits the text. */
+    /* This splits the text. */
+    cleanup_free char *line = xstrdup(run_last_line(&(struct run_result){.output = output}));
+    struct redis_log_line entry = redis_log_line_parse(line);
+    const char *last = entry.level == REDIS_LOG_NOTICE ? "" : entry.message;
 
     if (rc == -ESRCH && position)
         return ocf_fail(OCF_ERR_ARGS, "%s (Sentinel's configuration, %s; log: %s)", last, position,
                         server->log_path);
     if (rc == -ESRCH)
         return ocf_fail(OCF_ERR_GENERIC, "Sentinel exited: %s%s (log: %s)",
-                        *last ? last : "no output", *last ? "" : server_audit_hint(),
+                        *last ? last : "it has logged no error", *last ? "" : server_audit_hint(),
                         server->log_path);
     (void)proc_terminate(&server->process, SIGTERM, KILL_MS / 2, deadline_in(KILL_MS));
     return ocf_fail(OCF_ERR_GENERIC, "Sentinel does not respond after startup");

@@ -10,6 +10,8 @@
 #include "lib/ha/findings/findings.h"
 #include "lib/ha/redis_resource/running/probe.h"
 #include "lib/ha/resource/process.h"
+#include "lib/redis/client_list.h"
+#include "lib/redis/log_line.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
@@ -18,6 +20,7 @@
 #define QUOTATION  ">>> '"
 #define PANIC      "Guru Meditation: "
 #define RDB_ERROR  "Internal error in RDB reading " /* The server then runs its checker. */
+#define ASSERTION  "==> "
 #define NOT_LOADED " failed to load: "
 constexpr int RECENT_S = 70; /* A replica retries a full sync every 30 seconds. */
 constexpr int TAIL_BYTES = 16384;
@@ -26,57 +29,63 @@ constexpr int MESSAGE_MAX = 90; /* Pacemaker keeps only 128 characters of an exi
 
 /* The relevant parts of the log of a server that has exited. The pointers refer to the log text. */
 struct exit_log {
-    char *last; /* The last message. */
-    bool last_is_warning;
-    char *previous_warning; /* The last warning before it, or NULL. */
+    char *last;             /* The last message, or NULL if that is no error. */
+    bool last_is_logged;    /* It is an entry of the log, and not other output. */
+    char *previous_warning; /* The last logged error before it, or NULL. */
     char *panic;            /* What precedes a crash report or an RDB check, or NULL. */
+    pid_t panic_pid;
     bool is_config_error;
     int line_number; /* The number of the rejected configuration line, or 0. */
     char *line;      /* The text of that line, or NULL. */
     char *unclaimed; /* The name of a directive that no module has claimed, or NULL. */
 };
 
-/*
- * Returns the message of a line such as "123:M 01 Jan 2026 10:00:00.000 # message", or the whole
- * line if it has no such prefix. The level `#` marks a warning.
- */
-static char *skip_prefix(char *line, bool *is_warning)
+/* Returns the cause in an error after which the server logs a report and exits, or NULL. */
+static char *find_panic(char *error)
 {
-    char level = ' ';
-    int offset = 0;
+    if (str_starts(error, PANIC))
+        return error + strlen(PANIC);
+    if (str_starts(error, ASSERTION) && strstr(error, " is not true"))
+        return error + strlen(ASSERTION);
+    return str_starts(error, RDB_ERROR) || strstr(error, " crashed by signal: ") ? error : nullptr;
+}
 
-    (void)sscanf(line, "%*d:%*c %*d %*3s %*d %*s %c %n", &level, &offset);
-    *is_warning = level == '#';
-    return line + offset;
+/* Keeps the first panic of the latest process, because the report of one may cause another. */
+static void track_panic(struct exit_log *parsed, const struct redis_log_line *entry)
+{
+    if (entry->level == REDIS_LOG_PLAIN)
+        return;
+    if (entry->pid != parsed->panic_pid || strstr(entry->message, " is starting "))
+        parsed->panic = nullptr;
+    if (entry->level == REDIS_LOG_ERROR && !parsed->panic) {
+        parsed->panic = find_panic(entry->message);
+        parsed->panic_pid = entry->pid;
+    }
 }
 
 static void parse_line(struct exit_log *parsed, char *line)
 {
-    size_t length = strlen(line);
-    bool is_warning;
-    char *message = skip_prefix(line, &is_warning);
+    struct redis_log_line entry = redis_log_line_parse(line);
+    char *message = entry.message;
+    size_t length = strlen(message);
 
-    if (sscanf(line, "Reading the configuration file, at line %d", &parsed->line_number) == 1)
+    if (sscanf(message, "Reading the configuration file, at line %d", &parsed->line_number) == 1)
         return;
-    if (str_starts(message, PANIC))
-        parsed->panic = message + strlen(PANIC);
-    else if (is_warning && str_starts(message, RDB_ERROR))
-        parsed->panic = message;
-    else if (strstr(message, " is starting "))
-        parsed->panic = nullptr;
-    if (str_starts(line, "*** FATAL")) {
-        parsed->is_config_error = !strstr(line, "AOF MANIFEST");
-    } else if (str_starts(line, QUOTATION) && length > strlen(">>> ''")) {
-        line[length - 1] = '\0';
-        parsed->line = line + strlen(QUOTATION);
-    } else if (is_warning && str_starts(message, QUOTATION)) {
+    track_panic(parsed, &entry);
+    if (str_starts(message, "*** FATAL")) {
+        parsed->is_config_error = !strstr(message, "AOF MANIFEST");
+    } else if (entry.level == REDIS_LOG_PLAIN && str_starts(message, QUOTATION) &&
+               length > strlen(">>> ''")) {
+        message[length - 1] = '\0';
+        parsed->line = message + strlen(QUOTATION);
+    } else if (str_starts(message, QUOTATION)) {
         parsed->unclaimed = message + strlen(QUOTATION);
         parsed->unclaimed[strcspn(parsed->unclaimed, " '")] = '\0';
-    } else if (line[strspn(line, " \r")]) {
-        if (parsed->last_is_warning)
+    } else if (message[strspn(message, " \r")]) {
+        if (parsed->last && parsed->last_is_logged)
             parsed->previous_warning = parsed->last;
-        parsed->last = message;
-        parsed->last_is_warning = is_warning;
+        parsed->last = entry.level == REDIS_LOG_NOTICE ? nullptr : message;
+        parsed->last_is_logged = entry.level == REDIS_LOG_ERROR;
     }
 }
 
@@ -90,7 +99,8 @@ static bool ends_with(const char *text, const char *suffix)
 /* Returns true if the message announces the exit without giving its cause. */
 static bool is_bare_exit_message(const char *text)
 {
-    if (ends_with(text, "aborting") || ends_with(text, "aborting."))
+    if (ends_with(text, "aborting") || ends_with(text, "aborting.") ||
+        ends_with(text, "AOF loading aborted"))
         return true;
     if (ends_with(text, "rdb file reading failure.") || ends_with(text, "argument. Exiting."))
         return true;
@@ -179,8 +189,9 @@ char *redis_log_link_error(char *log)
     char *state = nullptr;
 
     for (char *line = strtok_r(log, "\n", &state); line; line = strtok_r(nullptr, "\n", &state)) {
-        bool is_warning;
-        const char *text = skip_prefix(line, &is_warning);
+        struct redis_log_line entry = redis_log_line_parse(line);
+        bool is_warning = entry.level == REDIS_LOG_ERROR;
+        const char *text = entry.message;
 
         if (str_starts(text, QUOTATION))
             continue;
@@ -198,25 +209,18 @@ char *redis_log_link_error(char *log)
     return error ? xstrdup(shorten(error)) : nullptr;
 }
 
-/* Returns the timestamp of a log line, or 0 if it has none. */
-static time_t parse_timestamp(const char *line)
-{
-    const char *stamp = strchr(line, ' ');
-    struct tm when = {.tm_isdst = -1};
-
-    if (!stamp || !strptime(stamp + 1, "%d %b %Y %T", &when))
-        return 0;
-    return mktime(&when);
-}
-
 /*
  * Matches "Client id=9 ... flags=S ... omem=1048600 ... scheduled to be closed ASAP for overcoming
- * of output buffer limits." The flag S marks a replica, and omem is the size of its buffer in
- * bytes.
+ * of output buffer limits." Returns the bytes in the buffer if the client is a replica, or else 0.
  */
-static bool is_replica_buffer_overflow(const char *line)
+static int64_t overflowed_replica_buffer(char *message)
 {
-    return strstr(line, " flags=S ") && strstr(line, "output buffer limits");
+    struct client_entry client;
+
+    if (!strstr(message, "output buffer limits"))
+        return 0;
+    client = client_entry_parse(message);
+    return client_has_flag(&client, CLIENT_REPLICA) ? client.reply_bytes : 0;
 }
 
 char *redis_log_aborted_sync(const char *log, time_t now, int64_t memory)
@@ -226,12 +230,11 @@ char *redis_log_aborted_sync(const char *log, time_t now, int64_t memory)
 
     for (const char *line = log, *end; (end = strchr(line, '\n')); line = end + 1) {
         cleanup_free char *text = xstrndup(line, (size_t)(end - line));
-        const char *omem = strstr(text, " omem=");
+        struct redis_log_line entry = redis_log_line_parse(text);
+        int64_t bytes = overflowed_replica_buffer(entry.message);
 
-        if (!omem || !is_replica_buffer_overflow(text))
-            continue;
-        if (parse_timestamp(text) + RECENT_S > now)
-            (void)sscanf(omem, " omem=%" SCNd64, &buffer_bytes);
+        if (bytes && entry.time_s + RECENT_S > now)
+            buffer_bytes = bytes;
     }
     if (!buffer_bytes)
         return nullptr;
@@ -253,10 +256,10 @@ char *redis_log_exit_reason(char *log, const char *config, const struct privileg
     for (char *line = strtok_r(log, "\n", &state); line; line = strtok_r(nullptr, "\n", &state))
         parse_line(&parsed, line);
     *in_config = false;
-    if (!parsed.last)
-        return nullptr;
     if (parsed.panic && !parsed.is_config_error)
         return xstrdup(parsed.panic);
+    if (!parsed.last)
+        return nullptr;
 
     if (parsed.unclaimed && str_starts(parsed.last, "Module Configuration detected")) {
         cleanup_free char *place = redis_conf_place_of(config, privileges, parsed.unclaimed);
@@ -292,6 +295,11 @@ char *redis_log_describe_damage(const char *cause)
     static const char *const patterns[] = {"error in RDB",
                                            "rdb file reading failure",
                                            "Wrong signature",
+                                           "type or opcode",
+                                           "Compressed RDB stream from",
+                                           "RDB stream envelope",
+                                           REDIS_LOG_AOF_COMMAND_ERROR,
+                                           "the truncated file is not the last file",
                                            "found in RDB file",
                                            "redis-check-aof",
                                            "valkey-check-aof",
@@ -300,8 +308,9 @@ char *redis_log_describe_damage(const char *cause)
                                            "empty AOF manifest",
                                            "The AOF manifest file contains",
                                            "Unable to obtain the AOF file"};
-    /* These begin the advice of Redis to repair the file, or its announcement of the exit. */
-    static const char *const endings[] = {": make a backup", ". You can", "; "};
+    /* These begin Redis's advice on a repair, its notice of the exit, or a client's data. */
+    static const char *const endings[] = {": make a backup", ". You can", "; ",
+                                          ", with args beginning with"};
     const char *detail = strstr(cause, " -> ");
     bool is_damaged = false;
     char *text;

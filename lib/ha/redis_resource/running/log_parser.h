@@ -10,6 +10,9 @@
 #include <stdint.h>
 #include <time.h>
 
+/* Valkey begins its message like this if it cannot run a command of its AOF. It hides the name. */
+#define REDIS_LOG_AOF_COMMAND_ERROR "Error reading the append only file "
+
 /* Returns the path of the file that receives the server's standard output. The caller frees it. */
 char *redis_output_path(const struct ocf_context *context);
 
@@ -24,10 +27,11 @@ char *redis_log_read_tail(const struct ocf_context *context, const struct privil
 bool redis_log_save_lost_its_fork(const char *log);
 
 /*
- * Returns the reason why the server exited, as one line without passwords, or NULL if `log` is
- * empty. `log` is the server's output or log, and is modified. `config` is the redis.conf that the
- * server was started with; it is read with `privileges`. *in_config is set if the server rejected
- * its configuration, and the reason then names the file and the line. The caller frees the result.
+ * Returns the reason why the server exited, as one line without passwords, or NULL if `log` does
+ * not end with an error. `log` is the server's output or log, and is modified. `config` is the
+ * redis.conf that the server was started with; it is read with `privileges`. *in_config is set if
+ * the server rejected its configuration, and the reason then names the file and the line. The
+ * caller frees the result.
  */
 char *redis_log_exit_reason(char *log, const char *config, const struct privileges *privileges,
                             bool *in_config);
