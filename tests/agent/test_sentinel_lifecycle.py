@@ -8,8 +8,8 @@ import pytest
 
 import ocf
 from observer.resp import Refused
-from redis_kit import freeze, kill
-from sentinel_kit import NEVER, responds, send_command, simulate_redis
+from redis_kit import each_server, freeze, kill
+from sentinel_kit import NEVER, Sentinel, responds, send_command, simulate_redis
 from valkey import SERVER
 
 
@@ -102,6 +102,38 @@ def test_clients_may_only_query_and_subscribe(sentinel):
     ):
         with pytest.raises(Refused, match="NOPERM"):
             send_command(sentinel.port, *command)
+
+
+QUERIES = """ckquorum get-master-addr-by-name get-primary-addr-by-name help info-cache master masters myid
+    pending-scripts primaries primary replicas sentinels slaves""".split()
+
+
+@each_server
+def test_clients_may_send_the_queries_by_any_name_and_no_other_subcommand(agent, port, redis_id, binary):
+    sentinel = Sentinel(agent, port, redis=redis_id, binary=binary.replace("-server", "-sentinel"))
+    sentinel.agent.must("start")
+    try:
+        commands = sentinel.send_as_agent("COMMAND", "INFO", "SENTINEL")[0][9]
+    except IndexError:
+        pytest.skip("Redis 6.2 does not list subcommands")
+    permitted = set()
+    for name, arity, *_ in commands:
+        line = name.split("|") + ["0"] * (abs(arity) - 2)
+        if sentinel.send_as_agent("ACL", "DRYRUN", "default", *line) == "OK":
+            permitted.add(line[1])
+    assert permitted == {name.partition("|")[2] for name, *_ in commands} & set(QUERIES)
+
+
+def test_a_running_sentinel_gets_the_permissions_of_this_release(sentinel):
+    """Release 3.1.0 recorded the same settings, without the checksum of the permissions."""
+    sentinel.agent.must("start")
+    sentinel.agent.must("monitor", interval=5000)
+    sentinel.send_as_agent("ACL", "SETUSER", "default", "+sentinel")
+    applied = sentinel.agent.run_dir / "applied"
+    applied.write_text(re.sub(r"( |%20)acl( |%20)[0-9a-f]+", "", applied.read_text()))
+    sentinel.agent.must("monitor", interval=5000)
+    with pytest.raises(Refused, match="NOPERM"):
+        send_command(sentinel.port, "SENTINEL", "FLUSHCONFIG")
 
 
 @pytest.mark.parametrize("rules", ["+@all", "-discard", "-@transaction -client"])

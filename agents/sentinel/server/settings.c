@@ -22,23 +22,19 @@ constexpr int COMMAND_MS = 2000; /* The timeout of each command. */
 #define FAILOVER_TIMEOUT "17592186224416" /* This is 2^44 ms plus three minutes. */
 
 /*
- * Clients may query and subscribe, but not change anything. That excludes is-master-down-by-addr,
- * which can request a vote.
+ * Clients may query and subscribe, but not change anything or request a vote. The queries are
+ * listed, because a release may add a subcommand, or another name for one. Redis 6.2 counts all of
+ * CLIENT as dangerous.
  */
 #define CLIENT_ACL                                                                                 \
-    "ACL SETUSER default reset on &* +@connection +@pubsub -@dangerous -publish +info +role "
-#define DEFAULT_USER_ACL                                                                           \
-    CLIENT_ACL                                                                                     \
-    "+sentinel -sentinel|config -sentinel|debug -sentinel|failover -sentinel|flushconfig "         \
-    "-sentinel|is-master-down-by-addr -sentinel|monitor -sentinel|remove -sentinel|reset "         \
-    "-sentinel|set -sentinel|simulate-failure"
-/* Redis 6.2 cannot deny a subcommand. Later versions have more queries than these. */
-#define DEFAULT_USER_ACL_6_2                                                                       \
-    CLIENT_ACL                                                                                     \
+    "ACL SETUSER default reset on &* +@connection +@pubsub -@dangerous -publish +info +role "      \
     "+client|id +client|getname +client|setname +sentinel|ckquorum "                               \
     "+sentinel|get-master-addr-by-name +sentinel|help +sentinel|info-cache +sentinel|master "      \
     "+sentinel|masters +sentinel|myid +sentinel|pending-scripts +sentinel|replicas "               \
     "+sentinel|sentinels +sentinel|slaves"
+/* Valkey has these names since version 8.0. Other servers reject a name that they lack. */
+#define VALKEY_CLIENT_ACL                                                                          \
+    CLIENT_ACL " +sentinel|get-primary-addr-by-name +sentinel|primaries +sentinel|primary"
 
 /* Returns 0, or -errno with *problem set. */
 static int send_command(struct redis_client *client, const struct strlist *command, char **problem)
@@ -70,12 +66,12 @@ static int configure_clients(const struct credentials *credentials, struct redis
     const char *name = password ? credentials->sentinel_username : nullptr;
     cleanup_free char *named_user_acl =
         name ? xasprintf("ACL SETUSER %s reset on +@all &*", name) : nullptr;
-    int rc = set_user(client, name ? named_user_acl : DEFAULT_USER_ACL, password, problem);
+    int rc = set_user(client, name ? named_user_acl : VALKEY_CLIENT_ACL, password, problem);
 
-    if (rc != -EREMOTEIO || !strstr(redis_client_error_text(client), "'-sentinel|"))
+    if (rc != -EREMOTEIO || !strstr(redis_client_error_text(client), "'+sentinel|"))
         return rc;
     free(steal_pointer(problem));
-    return set_user(client, DEFAULT_USER_ACL_6_2, password, problem);
+    return set_user(client, CLIENT_ACL, password, problem);
 }
 
 /*
@@ -108,8 +104,10 @@ int sentinel_configure(const struct sentinel_server *server, const struct sentin
         params->down_after_ms ? params->down_after_ms : sentinel_derived_down_after_ms(server);
     cleanup_free char *values =
         xasprintf("quorum %" PRId64 " down-after-milliseconds %" PRId64, quorum, down_after_ms);
+    /* With the checksum, a running Sentinel gets the permissions of a new release too. */
     cleanup_free char *state =
-        xasprintf("%s\n%s", values, redis->file_stamps ? redis->file_stamps : "");
+        xasprintf("%s acl %" PRIx64 "\n%s", values, str_hash(STR_HASH_START, VALKEY_CLIENT_ACL),
+                  redis->file_stamps ? redis->file_stamps : "");
     cleanup_free char *set = xasprintf("SENTINEL SET %s failover-timeout " FAILOVER_TIMEOUT
                                        " " SENTINEL_NO_DEMOTION " %s",
                                        params->master_name, values);
