@@ -205,12 +205,17 @@ static void enqueue(struct redis_async *connection, int64_t timeout_ms, redis_re
     set_events(connection);
 }
 
+bool redis_async_has_room(const struct redis_async *connection, size_t count)
+{
+    return connection->pending + count <= REDIS_ASYNC_PENDING_MAX;
+}
+
 int redis_async_command(struct redis_async *connection, int64_t timeout_ms, redis_reply_fn fn,
                         void *data, const char *const *argv)
 {
     if (!connection->is_up || !is_open(connection))
         return -ENOTCONN;
-    if (connection->pending >= REDIS_ASYNC_PENDING_MAX)
+    if (!redis_async_has_room(connection, 1))
         return -EBUSY;
     redis_wire_queue(&connection->wire, argv);
     enqueue(connection, timeout_ms, fn, data);

@@ -74,6 +74,8 @@ typedef void (*redis_reply_fn)(void *data, const struct redis_reply *reply);
  */
 [[nodiscard]] int redis_async_command(struct redis_async *connection, int64_t timeout_ms,
                                       redis_reply_fn fn, void *data, const char *const *argv);
+/* Returns true if that many more commands can be pending. */
+bool redis_async_has_room(const struct redis_async *connection, size_t count);
 /* Works like redis_async_command(), with the command as variable arguments. */
 #define redis_async_command_args(connection, timeout_ms, fn, data, ...)                            \
     redis_async_command(connection, timeout_ms, fn, data,                                          \

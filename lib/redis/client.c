@@ -111,6 +111,32 @@ int redis_command_after(struct redis_client *client, struct deadline deadline,
     return receive(client, deadline, &reply);
 }
 
+int redis_command_even_if_detached(struct redis_client *client, struct deadline deadline,
+                                   struct strlist *reply, const char *const *argv)
+{
+    static const char *const allow[] = {"CONFIG", "SET", REDIS_SERVE_STALE, "yes", nullptr};
+    static const char *const forbid[] = {"CONFIG", "SET", REDIS_SERVE_STALE, "no", nullptr};
+    cleanup_strlist struct strlist allowed = {}, discarded = {}, forbidden = {};
+    int rc = redis_command(client, deadline, reply, argv), last;
+
+    if (rc != -EREMOTEIO || !redis_error_is_stale(client->error_text))
+        return rc;
+    if (reply)
+        strlist_clear(reply);
+    redis_wire_queue(&client->wire, allow);
+    redis_wire_queue(&client->wire, argv);
+    redis_wire_queue(&client->wire, forbid);
+    rc = receive(client, deadline, &allowed);
+    if (client->broken)
+        return rc;
+    free(steal_pointer(&client->error_text));
+    rc = receive(client, deadline, reply ? reply : &discarded);
+    if (client->broken)
+        return rc;
+    last = receive(client, deadline, &forbidden);
+    return last ? last : rc;
+}
+
 /* All replies are read even after an error reply, so that the connection remains usable. */
 static int query_single_sections(struct redis_client *client, struct deadline deadline,
                                  struct strlist *reply)

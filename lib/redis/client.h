@@ -89,6 +89,16 @@ static inline bool redis_error_is_permanent(const char *text)
     return str_starts(text, "NOPERM ") || str_starts(text, "ERR unknown command");
 }
 
+#define REDIS_SERVE_STALE "replica-serve-stale-data"
+/*
+ * Returns true if a replica without a link has rejected the command because REDIS_SERVE_STALE is
+ * off. That includes BGSAVE and PING. The server tests for a disk error before that.
+ */
+static inline bool redis_error_is_stale(const char *text)
+{
+    return str_starts(text, "MASTERDOWN ");
+}
+
 /*
  * Sends a command, given as a NULL-terminated array, and waits for the reply. `reply` must be empty
  * or NULL. Arrays are flattened depth first, and nil or an empty array yields one NULL element.
@@ -107,6 +117,13 @@ static inline bool redis_error_is_permanent(const char *text)
  */
 [[nodiscard]] int redis_command_after(struct redis_client *client, struct deadline deadline,
                                       const char *const *first, const char *const *argv);
+/*
+ * Works like redis_command(), but also on a replica without a link that has REDIS_SERVE_STALE off.
+ * The setting is then turned on for this command, in one write, so no other client sees that.
+ */
+[[nodiscard]] int redis_command_even_if_detached(struct redis_client *client,
+                                                 struct deadline deadline, struct strlist *reply,
+                                                 const char *const *argv);
 /*
  * Works like redis_command() for the sections of INFO that info.h lists. On success, `reply` has
  * one element with all of them, which describe the same moment.

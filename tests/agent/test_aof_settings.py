@@ -22,7 +22,7 @@ import ocf
 from documents import TOP
 from observer.resp import Connection, fields
 from ports import unused_port
-from redis_kit import SERVERS, kill
+from redis_kit import SERVERS, each_server, kill
 from valkey import SERVER
 from waits import until
 
@@ -235,9 +235,6 @@ def label(binary):
     return binary.split("/")[-3]
 
 
-each_server = pytest.mark.parametrize("binary", SERVERS, ids=label)
-
-
 def each_setting(names):
     """Runs a test for each server with each of these settings that it has."""
     cases = [(binary, name) for binary in SERVERS for name in names if name in settings_of(binary)]
@@ -328,6 +325,23 @@ def start_and_load(one):
     until(has_loaded, "the server has loaded its files")
     one.monitor()
     return "watermark-loaded=1" in (one.agent.run_dir / "startup").read_text()
+
+
+@each_server
+def test_a_sealed_server_that_serves_no_stale_data_saves_its_position(node, binary):
+    one = stopped_with_watermark(node, binary, "replica-serve-stale-data no")
+    assert start_and_load(one)
+    primary = node(binary=binary)
+    primary.must("start")
+    primary.call("REPLICAOF", "NO", "ONE")
+    primary.call("SET", "key", "value")
+    one.call("REPLICAOF", "127.0.0.1", primary.port)
+    idle = {"master_link_status": "up", "aof_rewrite_in_progress": "0", "aof_rewrite_scheduled": "0"}
+    until(lambda: idle.items() <= one.info().items(), "it has a position")
+    one.call("REPLICAOF", "127.0.0.1", "1")
+    (one.directory / "dump.rdb").unlink(missing_ok=True)
+    assert "BGSAVE has failed" not in one.must("stop").log
+    assert (one.directory / "dump.rdb").exists()
 
 
 def running_value(one, setting):

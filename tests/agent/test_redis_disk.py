@@ -78,3 +78,14 @@ def test_server_has_its_oom_score_while_it_loads(redis):
     one.must("stop")
     one.must("start")
     assert (oom_score(one.pid) > oom_score("self"), one.info()["loading"]) == (True, "1")
+
+
+def test_failed_save_of_a_detached_server_that_serves_no_stale_data_is_reported(node, until):
+    one = node("save 3600 1", "stop-writes-on-bgsave-error no")
+    one.must("start")
+    one.directory.chmod(0o555)
+    one.call("BGSAVE")
+    until(lambda: one.info()["rdb_last_bgsave_status"] == "err", "the save has failed")
+    one.call("CONFIG", "SET", "replica-serve-stale-data", "no")
+    assert one.monitor(ocf.DEGRADED).reason.startswith("[save-denied]")
+    one.directory.chmod(0o755)

@@ -100,6 +100,49 @@ static void send_pause(uint64_t order)
                      &(struct protocol_effect){.kind = PROTOCOL_EFFECT_PAUSE, .order = order});
 }
 
+static void on_last_reply(void *data, const struct redis_reply *reply)
+{
+    str_replace(data, reply->elements->item[reply->elements->count - 1]);
+    loop_stop(watch.loop);
+}
+
+/* Returns true if the last element of the reply contains the text. */
+static bool replies_with(const char *const *command, const char *text)
+{
+    cleanup_free char *reply = nullptr;
+
+    assert_int_equal(commands_send(watch.commands, on_last_reply, &reply, command), 0);
+    loop_run(watch.loop);
+    return strstr(reply, text);
+}
+
+static void a_sealed_server_that_serves_no_stale_data_writes_its_files(void **state)
+{
+    commands_config_set(watch.commands, "replica-serve-stale-data", "no");
+    assert_true(replies_with(COMMAND("REPLICAOF", "127.0.0.1", "1"), "OK"));
+    assert_int_equal(commands_save(watch.commands), 0);
+    wait_for(!replies_with(COMMAND("INFO", "persistence"), "rdb_last_bgsave_time_sec:-1"));
+    commands_rewrite_aof(watch.commands, nullptr, nullptr);
+    wait_for(!replies_with(COMMAND("INFO", "persistence"), "aof_last_rewrite_time_sec:-1"));
+    assert_true(replies_with(COMMAND("CONFIG", "GET", "replica-serve-stale-data"), "no"));
+    assert_true(replies_with(COMMAND("REPLICAOF", "NO", "ONE"), "OK"));
+}
+
+static void a_rejected_setting_is_logged_once(void **state)
+{
+    cleanup_free char *path = scratch_path("stderr"), *log = nullptr;
+    cleanup_close int saved = dup(STDERR_FILENO), fd = creat(path, 0600);
+
+    dup2(fd, STDERR_FILENO);
+    commands_config_set(watch.commands, "setting-of-another-release", "1");
+    commands_config_set(watch.commands, "replica-priority", "none");
+    commands_config_set(watch.commands, "replica-priority", "none");
+    (void)replies_with(COMMAND("PING"), "PONG");
+    dup2(saved, STDERR_FILENO);
+    assert_int_equal(file_read(path, 4096, &log), 0);
+    assert_true(str_matches(log, "^[^\n]*rejected[^\n]*replica-priority[^\n]*\n$"));
+}
+
 /* This matters because a server that counts as paused is not killed when its lease expires. */
 static void only_a_reply_confirms_a_pause(void **state)
 {
@@ -149,6 +192,8 @@ static void a_server_that_rejects_the_client_counts_as_responding(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_sealed_server_that_serves_no_stale_data_writes_its_files),
+        cmocka_unit_test(a_rejected_setting_is_logged_once),
         cmocka_unit_test(a_server_that_rejects_the_client_counts_as_responding),
         cmocka_unit_test(only_a_reply_confirms_a_pause),
     };

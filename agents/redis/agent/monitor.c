@@ -173,11 +173,12 @@ static char *find_save_error(const struct redis_server *server, struct redis_vie
     int rc = redis_command_args(view->client, response_deadline(server), nullptr, "PING");
     bool rejects_writes =
         rc == -EREMOTEIO && str_starts(redis_client_error_text(view->client), "MISCONF ");
+    bool has_answered = !rc || redis_error_is_stale(redis_client_error_text(view->client));
     const char *rejects = rejects_writes ? "1" : nullptr;
     cleanup_free char *logfile = redis_conf_path(server->conf, "logfile");
     const struct save_place place = {server->privileges, dir, logfile};
 
-    if (!rejects_writes && (rc || !has_failed_save(server, view)))
+    if (!rejects_writes && (!has_answered || !has_failed_save(server, view)))
         return nullptr;
     if (!dir)
         return finding_reason(FINDING_SAVE_FAILED, "rejects", rejects);

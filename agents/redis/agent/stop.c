@@ -94,12 +94,13 @@ static bool await_children(const struct redis_server *server, struct redis_view 
 static bool save_position(const struct redis_server *server, struct redis_view *view,
                           struct deadline deadline)
 {
+    static const char *const bgsave[] = {"BGSAVE", nullptr};
     int64_t offset;
 
     if (!await_children(server, view, deadline))
         return false;
     offset = redis_info_offset(&view->info);
-    if (redis_command_args(view->client, deadline, nullptr, "BGSAVE") ||
+    if (redis_command_even_if_detached(view->client, deadline, nullptr, bgsave) ||
         !await_children(server, view, deadline))
         return false;
     return str_eq(view->info.rdb_save_status, "ok") && !view->info.changes &&

@@ -279,7 +279,7 @@ void file_monitor_repair(struct file_monitor *monitor)
     if (snapshot->aof)
         commands_rewrite_aof(monitor->watch->commands, nullptr, nullptr);
     else
-        (void)commands_send(monitor->watch->commands, nullptr, nullptr, COMMAND("BGSAVE"));
+        (void)commands_save(monitor->watch->commands);
 }
 
 struct file_monitor *file_monitor_open(struct watch *watch)

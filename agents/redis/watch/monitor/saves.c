@@ -35,7 +35,7 @@ static void on_ping_reply(void *data, const struct redis_reply *reply)
 
     if (is_misconfigured && !saves->is_misconfigured)
         log_error("Redis rejects writes because it cannot save its data: %s", reply->text);
-    if (is_misconfigured || !reply->rc)
+    if (is_misconfigured || !reply->rc || redis_error_is_stale(reply->text))
         saves->is_misconfigured = is_misconfigured;
 }
 

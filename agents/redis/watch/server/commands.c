@@ -40,6 +40,7 @@ struct commands {
     struct watch *watch;
     int64_t rejected_ms[PROTOCOL_EFFECT_DROP_CLIENTS + 1]; /* By kind of order; 0 if never. */
     char rejection[256];                                   /* The latest error message. */
+    char *logged_rejection; /* The same for commands that are no orders, or NULL. */
 };
 
 /* An order whose reply is outstanding. */
@@ -50,6 +51,24 @@ struct pending_order {
     uint64_t attachments; /* That count before this order. */
 };
 
+/* Returns true for the reply to CONFIG SET with a setting that this release does not have. */
+static bool is_unknown_setting(const char *error)
+{
+    return str_starts(error, "ERR Unknown option") || str_starts(error, "ERR Unsupported CONFIG");
+}
+
+/* Takes the replies that no module reads. Some commands are repeated with each poll. */
+static void log_rejection(void *data, const struct redis_reply *reply)
+{
+    struct commands *commands = data;
+
+    if (reply->rc != -EREMOTEIO || is_unknown_setting(reply->text))
+        return;
+    if (!str_eq(commands->logged_rejection, reply->text))
+        log_warning("Redis has rejected a command: %s", reply->text);
+    str_replace(&commands->logged_rejection, reply->text);
+}
+
 int commands_send(struct commands *commands, redis_reply_fn on_reply, void *data,
                   const char *const *argv)
 {
@@ -57,12 +76,52 @@ int commands_send(struct commands *commands, redis_reply_fn on_reply, void *data
 
     if (!local->is_connected)
         return -ENOTCONN;
+    if (!on_reply)
+        return redis_async_command(local->connection, REPLY_TIMEOUT_MS, log_rejection, commands,
+                                   argv);
     return redis_async_command(local->connection, REPLY_TIMEOUT_MS, on_reply, data, argv);
 }
 
 void commands_config_set(struct commands *commands, const char *name, const char *value)
 {
     (void)commands_send(commands, nullptr, nullptr, COMMAND("CONFIG", "SET", name, value));
+}
+
+/* ---- Saves ---- */
+
+/* Without room for all three commands, the setting would stay changed. */
+static bool should_repeat_while_stale(const struct commands *commands,
+                                      const struct redis_reply *reply)
+{
+    const struct local_server *local = &commands->watch->local;
+
+    return redis_error_is_stale(reply->text) && local->is_connected &&
+           redis_async_has_room(local->connection, 3);
+}
+
+/*
+ * Repeats a command that the sealed server has rejected for REDIS_SERVE_STALE. The commands leave
+ * in one write, so no other client sees the setting change.
+ */
+static void repeat_while_stale(struct commands *commands, redis_reply_fn on_reply, void *data,
+                               const char *command)
+{
+    commands_config_set(commands, REDIS_SERVE_STALE, "yes");
+    (void)commands_send(commands, on_reply, data, COMMAND(command));
+    commands_config_set(commands, REDIS_SERVE_STALE, "no");
+}
+
+static void on_save_reply(void *commands, const struct redis_reply *reply)
+{
+    if (should_repeat_while_stale(commands, reply))
+        repeat_while_stale(commands, nullptr, nullptr, "BGSAVE");
+    else
+        log_rejection(commands, reply);
+}
+
+int commands_save(struct commands *commands)
+{
+    return commands_send(commands, on_save_reply, commands, COMMAND("BGSAVE"));
 }
 
 struct pending_rewrite {
@@ -80,8 +139,12 @@ static void on_rewrite_reply(void *data, const struct redis_reply *reply)
         commands_config_set(rewrite->commands, "appendonly", "no");
         (void)commands_send(rewrite->commands, rewrite->on_reply, rewrite->data,
                             COMMAND("CONFIG", "SET", "appendonly", "yes"));
+    } else if (should_repeat_while_stale(rewrite->commands, reply)) {
+        repeat_while_stale(rewrite->commands, rewrite->on_reply, rewrite->data, "BGREWRITEAOF");
     } else if (rewrite->on_reply) {
         rewrite->on_reply(rewrite->data, reply);
+    } else {
+        log_rejection(rewrite->commands, reply);
     }
 }
 

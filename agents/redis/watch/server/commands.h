@@ -16,14 +16,17 @@
 struct commands *commands_open(struct watch *watch);
 
 /*
- * Sends a command. `on_reply` may be NULL. Returns 0 on success, -ENOTCONN if the server is not
- * connected, or an error of redis_async_command().
+ * Sends a command. If `on_reply` is NULL, an error reply is logged. Returns 0 on success, -ENOTCONN
+ * if the server is not connected, or an error of redis_async_command().
  */
 [[nodiscard]] int commands_send(struct commands *commands, redis_reply_fn on_reply, void *data,
                                 const char *const *argv);
 
-/* Sends CONFIG SET and ignores the reply. */
+/* Sends CONFIG SET. A rejection is logged, unless the server has no such setting. */
 void commands_config_set(struct commands *commands, const char *name, const char *value);
+
+/* Starts a save in the background, also on a sealed server. Returns as commands_send() does. */
+[[nodiscard]] int commands_save(struct commands *commands);
 
 /* Starts a rewrite of the AOF, which must be on. `on_reply` may be NULL, and gets the last reply.
  */

@@ -88,7 +88,7 @@ static bool save_once(struct file_keeper *keeper, uint64_t epoch)
         log_warning("BGSAVE has failed or is not allowed; only the last RDB file can be set aside");
         return true;
     }
-    if (commands_send(keeper->watch->commands, nullptr, nullptr, COMMAND("BGSAVE")) == 0)
+    if (commands_save(keeper->watch->commands) == 0)
         keeper->saved_epoch = epoch;
     return false;
 }
@@ -111,7 +111,7 @@ static bool save_before_replacement(struct file_keeper *keeper, uint64_t epoch)
         if (!repair_try(&keeper->saves, &keeper->watch->context, REPAIR_SET_ASIDE))
             return false;
     }
-    if (commands_send(keeper->watch->commands, nullptr, nullptr, COMMAND("BGSAVE")) == 0) {
+    if (commands_save(keeper->watch->commands) == 0) {
         keeper->saved_epoch = epoch;
         keeper->sent_s = p->unix_s;
     }
