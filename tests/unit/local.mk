@@ -49,6 +49,7 @@ unit_tests = \
 	%D%/test_proc_start \
 	%D%/test_product \
 	%D%/test_quorum \
+	%D%/test_rdb_file \
 	%D%/test_redis_async \
 	%D%/test_redis_client \
 	%D%/test_redis_conf \

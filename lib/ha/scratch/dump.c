@@ -69,7 +69,7 @@ int dump_command(const struct redis_endpoint *endpoint, const char *const *comma
     *problem = text_own(refusal);
     if (rc)
         return rc;
-    rc = redis_command(client, deadline, reply, command);
+    rc = redis_command_even_if_detached(client, deadline, reply, command);
     if (rc)
         *problem =
             text_format("%s", rc == -EREMOTEIO ? redis_client_error_text(client) : strerror(-rc));
@@ -138,50 +138,6 @@ static const char *find_checker(const struct dump *dump)
     return path ? path : product_of(dump->server.binary)->programs[PROGRAM_RDB_CHECKER];
 }
 
-/* The checker prints how far it has read, for the last time at the end of the RDB data. */
-static void parse_progress(const char *line, struct rdb_summary *summary)
-{
-    long long offset, database;
-    int count = sscanf(line, "[offset %lld] Selecting DB ID %lld", &offset, &database);
-
-    if (count >= 1)
-        summary->end = offset;
-    if (count == 2)
-        summary->last_database = MAX(summary->last_database, database);
-}
-
-/* Returns false if the checker's output has no key count. */
-static bool parse_summary(char *output, struct rdb_summary *summary)
-{
-    bool has_keys = false;
-    char *line;
-
-    while ((line = strsep(&output, "\n"))) {
-        char name[32];
-        long long number;
-
-        parse_progress(line, summary);
-        if (sscanf(line, "[offset %*d] AUX FIELD %31s = '%lld", name, &number) != 2 &&
-            sscanf(line, "[info] %lld %31[a-z ]", &number, name) != 2)
-            continue;
-        if (number < 0)
-            continue;
-        if (str_eq(name, "ctime")) {
-            summary->saved_s = number;
-        } else if (str_eq(name, "used-mem")) {
-            summary->memory = number;
-        } else if (str_eq(name, "aof-base")) {
-            summary->is_aof_base = number;
-        } else if (str_eq(name, "expires")) {
-            summary->volatile_keys = number;
-        } else if (str_eq(name, "keys read")) {
-            summary->keys = number;
-            has_keys = true;
-        }
-    }
-    return has_keys;
-}
-
 static bool on_verification_progress(void *data)
 {
     struct step *step = data;
@@ -221,9 +177,11 @@ static const char *run_checker(const struct dump *dump, int input, struct rdb_su
         return text_format("%s cannot be run: %s", argv[0], strerror(-rc));
     if (result.exit_code && strstr(result.output, "Unexpected EOF"))
         return text_format("%s refuses the file: it is truncated or damaged", argv[0]);
-    if (result.exit_code || !parse_summary(result.output, summary))
+    if (result.exit_code)
         return text_format("%s refuses the file: it is damaged, or from a newer server version",
                            argv[0]);
+    if (!rdb_summary_parse(result.output, summary))
+        return text_format("the output of %s was not understood", argv[0]);
     return nullptr;
 }
 

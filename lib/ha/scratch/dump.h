@@ -10,6 +10,7 @@
 #define RHA_LIB_HA_SCRATCH_DUMP_H
 
 #include "lib/ha/redis_resource/settings/server.h"
+#include "lib/ha/scratch/rdb_file.h"
 #include "lib/ha/text/format.h"
 #include "lib/redis/info.h"
 
@@ -25,18 +26,6 @@ struct dump {
     void *data;
 };
 
-/* The contents of a verified RDB file. */
-struct rdb_summary {
-    int64_t keys;
-    int64_t volatile_keys; /* The keys that have a TTL. */
-    int64_t saved_s;       /* The Unix time of the snapshot; 0 if the file does not say. */
-    int64_t size;          /* Bytes of the file. */
-    int64_t end;           /* Bytes up to the end of the RDB data. Redis ignores the others. */
-    int64_t last_database; /* The highest number of a database with keys. */
-    bool is_aof_base;      /* It says that it is the first file of an append-only file. */
-    int64_t memory;        /* Bytes that the server used at that time; 0 if unknown. */
-};
-
 #define DUMP_INTERRUPTED "the command was interrupted"
 
 /*
@@ -49,8 +38,8 @@ struct rdb_summary {
 struct redis_endpoint dump_endpoint(const struct dump *dump, const struct report_node *node);
 
 /*
- * Runs one command on a new connection, with a timeout of a few seconds. `reply` may be NULL.
- * Returns 0 or -errno, and sets *problem, which need not be freed, on failure.
+ * Runs one administrative command on a new connection, with a timeout of a few seconds. `reply` may
+ * be NULL. Returns 0 or -errno, and sets *problem, which need not be freed, on failure.
  */
 [[nodiscard]] int dump_command(const struct redis_endpoint *endpoint, const char *const *command,
                                struct strlist *reply, const char **problem);

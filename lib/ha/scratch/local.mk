@@ -2,5 +2,6 @@
 lib_librha_a_SOURCES += \
 	%D%/dump.c %D%/dump.h \
 	%D%/omission.c %D%/omission.h \
+	%D%/rdb_file.c %D%/rdb_file.h \
 	%D%/scratch.c %D%/scratch.h \
 	%D%/startable.c %D%/startable.h

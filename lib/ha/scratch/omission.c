@@ -14,6 +14,8 @@
 
 /* A diskless transfer ends with this many hex digits. `redis-cli --rdb -` cannot remove them. */
 constexpr int END_MARK_BYTES = 40;
+constexpr int FRAME_TRAILER_BYTES =
+    8; /* An end mark and a checksum, which the checker has verified. */
 
 #define CONVERT "Load the whole AOF into a server, and restore the RDB file that this saves"
 
@@ -22,7 +24,7 @@ static const char *check_rest(int fd, const struct rdb_summary *summary)
     int64_t length = summary->size - summary->end;
     char rest[END_MARK_BYTES + 1] = "";
 
-    if (!length)
+    if (!length || (summary->is_compressed && length <= FRAME_TRAILER_BYTES))
         return nullptr;
     if (pread(fd, rest, END_MARK_BYTES, summary->end) < 0)
         return text_format("it cannot be read: %s", strerror(errno));
@@ -32,7 +34,7 @@ static const char *check_rest(int fd, const struct rdb_summary *summary)
         return text_format("it is an append-only file (AOF), and the %s of writes after its "
                            "snapshot would be ignored. " CONVERT,
                            format_bytes(length));
-    if (str_matches(rest, "^(REDIS|VALKEY)[0-9]"))
+    if (rdb_file_begins_at(fd, summary->end))
         return text_format("it has several RDB files, and only the first would be loaded. The "
                            "second begins at byte %lld",
                            (long long)summary->end);

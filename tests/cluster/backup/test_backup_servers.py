@@ -3,7 +3,7 @@
 
 import re
 
-from cluster.helpers.backup_kit import BACKUPS, NODES, BackupCluster
+from cluster.helpers.backup_kit import BACKUPS, DATA, NODES, BackupCluster
 from cluster.helpers.labs import undeployed_cluster
 from cluster.helpers.other_servers import PREFIX, copy_server
 from valkey import SERVER, named
@@ -68,3 +68,17 @@ def test_backup_and_restore_without_a_password(pytestconfig, server):
         assert cluster.states() == ["good"] * 3
         for name in NODES if has_field_ttls else ():
             assert int(cluster.redis(name, "HTTL", "hash", "FIELDS", 1, "field")) > 0
+        if cluster.redis("n1", "CONFIG", "SET", "rdbcompression", "lz4") == "OK":  # This needs Valkey 9.2.
+            restore_compressed_file(cluster)
+
+
+def restore_compressed_file(cluster):
+    for name in NODES:
+        cluster.redis(name, "CONFIG", "SET", "rdbcompression", "lz4")
+    cluster.make_backup()
+    cluster.redis("n1", "SAVE")
+    assert cluster.node("n1").output(f"cp {DATA}/dump.rdb {BACKUPS}/lz4.rdb; head -c 3 {BACKUPS}/lz4.rdb") == "VCS"
+    cluster.via_vip_retrying("DEL", "hash")
+    result = cluster.command("n1", "restore", f"{BACKUPS}/lz4.rdb")
+    assert result.returncode == 0 and "not verified" not in result.stdout
+    assert cluster.via_vip_retrying("HGET", "hash", "field") == "value"

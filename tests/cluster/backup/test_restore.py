@@ -236,6 +236,13 @@ def test_a_part_of_a_dataset_is_refused(backup_cluster, part):
     assert_refused(backup_cluster, f"{BACKUPS}/file", cause)
 
 
+def test_the_servers_checker_judges_a_file_that_valkey_has_compressed(backup_cluster):
+    """This is the header of `rdbcompression lz4`. test_backup_servers.py restores a whole file."""
+    backup_cluster.set_state("modified")
+    backup_cluster.node("n1").run(rf"mkdir -p {BACKUPS}; printf 'VCS\001\001\000\001and no more' >{BACKUPS}/file")
+    assert_refused(backup_cluster, f"{BACKUPS}/file", "check-rdb refuses the file")
+
+
 def test_unusual_files_with_a_whole_dataset_are_accepted(backup_cluster):
     """redis-cli leaves the end mark of the transfer in what it writes to its standard output."""
     make_aof(backup_cluster)

@@ -85,19 +85,6 @@ static const char *make_staging_dir(struct restore *run, int64_t size)
     return mkdir(run->staging_dir, 0700) < 0 ? describe_error(run->staging_dir, errno) : nullptr;
 }
 
-/*
- * Returns true if the file begins like an RDB file. Redis's user can read the copy, so it must not
- * be made of an arbitrary file of root's.
- */
-static bool has_rdb_signature(int fd)
-{
-    char signature[sizeof("VALKEY")] = "";
-
-    if (pread(fd, signature, sizeof(signature) - 1, 0) < 0)
-        return false;
-    return str_starts(signature, "REDIS0") || str_eq(signature, "VALKEY");
-}
-
 static const char *copy_file(struct restore *run, int from, int to, int64_t size)
 {
     struct progress progress = progress_begin(text_format("Copying %s", run->source));
@@ -138,7 +125,8 @@ const char *restore_stage_backup(struct restore *run)
 
     if (from < 0)
         return from == -EINVAL ? "it is not a regular file" : strerror(-from);
-    if (fstat(from, &status) < 0 || !has_rdb_signature(from))
+    /* Redis's user can read the copy, so it must not be made of an arbitrary file of root's. */
+    if (fstat(from, &status) < 0 || !rdb_file_begins_at(from, 0))
         return "it is not an RDB file";
     problem = make_staging_dir(run, status.st_size);
     if (problem)
