@@ -7,7 +7,6 @@
 
 #include "lib/base/str.h"
 #include <errno.h>
-#include <inttypes.h>
 #include <limits.h>
 #include <stdckdint.h>
 #include <string.h>
@@ -114,39 +113,56 @@ static bool set_field(const struct field *field, struct redis_info *info, const 
 }
 
 /* Returns true if `key` is the prefix followed by a number, such as "slave0" or "db12". */
-static bool is_numbered(const char *key, const char *prefix)
+static bool is_numbered(const char *key, const char *prefix, int64_t *number)
 {
+    return str_starts(key, prefix) && parse_int64(key + strlen(prefix), 0, INT_MAX, number) == 0;
+}
+
+/* Returns the text that follows "NAME=" in a value with several such parts, or NULL. */
+static const char *find_part(const char *value, const char *name)
+{
+    for (const char *part = value; part; part = strchr(part, ',')) {
+        part += *part == ',';
+        if (str_starts(part, name) && part[strlen(name)] == '=')
+            return part + strlen(name) + 1;
+    }
+    return nullptr;
+}
+
+/* Returns the number in such a part, or -1 if there is none. */
+static int64_t find_number(const char *value, const char *name)
+{
+    const char *part = find_part(value, name);
+    cleanup_free char *digits = part ? xasprintf("%.*s", (int)strcspn(part, ","), part) : nullptr;
     int64_t number;
 
-    return str_starts(key, prefix) && parse_int64(key + strlen(prefix), 0, INT_MAX, &number) == 0;
+    return parse_int64(digits, 0, INT64_MAX, &number) ? -1 : number;
 }
 
 /* Parses a value such as "ip=10.0.0.2,port=6379,state=online,offset=42,lag=0". */
 static bool add_replica(struct redis_info *info, const char *value)
 {
-    struct redis_replica_info replica = {.online = strstr(value, ",state=online,"), .lag_s = -1};
-    const char *lag = strstr(value, ",lag=");
+    const char *state = find_part(value, "state");
+    struct redis_replica_info replica = {
+        .online = str_eq(state, "online") || str_starts(state, "online,"),
+        .lag_s = find_number(value, "lag"),
+    };
 
-    if (lag)
-        (void)sscanf(lag, ",lag=%" SCNd64, &replica.lag_s);
     if (info->replica_count < REDIS_MAX_REPLICAS)
         info->replicas[info->replica_count++] = replica;
-    return true;
+    return state && find_part(value, "lag");
 }
 
 /* Parses a value such as "keys=3,expires=0,avg_ttl=0". */
-static bool add_keys(struct redis_info *info, int database, char *value)
+static bool add_keys(struct redis_info *info, int database, const char *value)
 {
-    const char *part = strsep(&value, ",");
-    int64_t keys, sum;
+    int64_t keys = find_number(value, "keys"), sum;
 
-    if (!str_starts(part, "keys=") || parse_int64(part + strlen("keys="), 0, INT64_MAX, &keys))
-        return false;
-    if (ckd_add(&sum, info->keys, keys))
+    if (keys < 0 || ckd_add(&sum, info->keys, keys))
         return false;
     info->keys = sum;
     info->highest_database = database;
-    if (str_starts(value, "expires=") && !str_starts(value, "expires=0"))
+    if (find_number(value, "expires") > 0)
         info->has_volatile_keys = true;
     return true;
 }
@@ -160,29 +176,42 @@ static enum redis_role parse_role(const char *value)
     return REDIS_ROLE_UNKNOWN;
 }
 
-/* Stores one field. Returns true if the field is known and its value is valid. */
-static bool parse_field(struct redis_info *info, const char *key, char *value)
+/* Stores one field, and sets *is_valid. Returns a static name, or NULL for an unknown field. */
+static const char *parse_field(struct redis_info *info, const char *key, const char *value,
+                               bool *is_valid)
 {
+    int64_t number;
+
+    *is_valid = true;
     if (str_eq(key, "role")) {
         info->role = parse_role(value);
-        return info->role != REDIS_ROLE_UNKNOWN;
+        *is_valid = info->role != REDIS_ROLE_UNKNOWN;
+        return "role";
     }
     if (str_eq(key, "redis_mode") || str_eq(key, "server_mode")) { /* Valkey 8 uses server_mode. */
         info->is_sentinel = str_eq(value, "sentinel");
-        return true;
+        return "redis_mode";
     }
     if (str_eq(key, "master_link_status")) {
         info->link_up = str_eq(value, "up");
-        return true;
+        *is_valid = info->link_up || str_eq(value, "down");
+        return "master_link_status";
     }
-    if (is_numbered(key, "slave"))
-        return add_replica(info, value);
-    if (is_numbered(key, "db"))
-        return add_keys(info, (int)parse_leading(key + strlen("db"), INT32_MAX), value);
-    for (size_t i = 0; i < ARRAY_SIZE(info_fields); i++)
-        if (str_eq(key, info_fields[i].name))
-            return set_field(&info_fields[i], info, value);
-    return false;
+    if (is_numbered(key, "slave", &number)) {
+        *is_valid = add_replica(info, value);
+        return "slaveN";
+    }
+    if (is_numbered(key, "db", &number)) {
+        *is_valid = add_keys(info, (int)number, value);
+        return "dbN";
+    }
+    for (size_t i = 0; i < ARRAY_SIZE(info_fields); i++) {
+        if (str_eq(key, info_fields[i].name)) {
+            *is_valid = set_field(&info_fields[i], info, value);
+            return info_fields[i].name;
+        }
+    }
+    return nullptr;
 }
 
 void redis_info_append(char **text, const char *section)
@@ -192,7 +221,8 @@ void redis_info_append(char **text, const char *section)
     *text = xasprintf("%s%s", before ? before : "", section ? section : "");
 }
 
-int redis_info_parse(const char *text, struct redis_info *info)
+/* Returns the number of valid fields, and sets *invalid to the name of another one, if any. */
+static size_t parse_lines(const char *text, struct redis_info *info, const char **invalid)
 {
     cleanup_free char *copy = xstrdup(text ? text : "");
     size_t parsed = 0;
@@ -209,16 +239,60 @@ int redis_info_parse(const char *text, struct redis_info *info)
     };
     for (char *line = copy; (end = strchr(line, '\n')); line = end + 1) {
         char *value = line;
-        const char *key;
+        const char *key, *name;
+        bool is_valid;
 
         *end = '\0';
         if (end > line && end[-1] == '\r')
             end[-1] = '\0';
         key = strsep(&value, ":");
-        if (value && parse_field(info, key, value))
+        name = value ? parse_field(info, key, value, &is_valid) : nullptr;
+        if (name && is_valid)
             parsed++;
+        else if (name)
+            *invalid = name;
     }
-    return parsed > 0 ? 0 : -EINVAL;
+    return parsed;
+}
+
+int redis_info_parse(const char *text, struct redis_info *info)
+{
+    const char *invalid = nullptr;
+
+    /* A replica counts even if its line is not understood. */
+    return parse_lines(text, info, &invalid) > 0 || info->replica_count ? 0 : -EINVAL;
+}
+
+static const char *find_missing(const char *text, const char *const *names)
+{
+    for (; *names; names++) {
+        cleanup_free char *line = xasprintf("\n%s:", *names);
+
+        if (!strstr(text, line))
+            return *names;
+    }
+    return nullptr;
+}
+
+const char *redis_info_find_misread(const char *text)
+{
+    /* Every supported server has these, and a default in their place would mislead a decision. */
+    // clang-format off
+    static const char *const of_all[] = {
+        "role", "run_id", "process_id", "used_memory", "maxmemory", "loading", "aof_enabled",
+        "aof_rewrite_in_progress", "aof_last_write_status", "rdb_bgsave_in_progress",
+        "rdb_changes_since_last_save", "rdb_last_bgsave_status", "unexpected_error_replies",
+        "master_replid", "master_replid2", "master_repl_offset", "second_repl_offset",
+        "repl_backlog_active", nullptr};
+    static const char *const of_replicas[] = {
+        "master_host", "master_port", "master_link_status", "master_sync_in_progress",
+        "slave_repl_offset", nullptr};
+    // clang-format on
+    const char *name = find_missing(text, of_all);
+    struct redis_info info;
+
+    parse_lines(text, &info, &name);
+    return !name && info.role == REDIS_ROLE_REPLICA ? find_missing(text, of_replicas) : name;
 }
 
 /*

@@ -109,6 +109,11 @@ struct redis_info {
 void redis_info_append(char **text, const char *section);
 /* Parses INFO output. Returns 0, or -EINVAL if `text` is NULL or contains no known field. */
 [[nodiscard]] int redis_info_parse(const char *text, struct redis_info *info);
+/*
+ * Returns the name of a field that has an unexpected value, or that is needed but missing. Returns
+ * NULL if there is none. `text` must have all of REDIS_INFO_SECTIONS. The name is not freed.
+ */
+const char *redis_info_find_misread(const char *text);
 /* Returns true if the server, as a primary, would reject writes with an OOM error. */
 bool redis_info_is_out_of_memory(const struct redis_info *info);
 /*

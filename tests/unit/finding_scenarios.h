@@ -294,6 +294,7 @@ static void add_check_facts(void)
                                          .device_count = 1};
     report_everywhere(
         "config=/etc/redis/redis.conf\ncli=redis-cli\nport=6379\nstart=\nrestart=\n"
+        "misread=\n"
         "shared=\npermission=\nmin-replicas=0\nsaves=1\nsave.needed=1\nsave.bytes=1000000000\n"
         "overcommit=1\nmemory=8000000000\ndata=1000000000\nlimit=3000000000\nconfig-modified=1\n"
         "disk=9000000000 50000000000 /var/lib/redis\nclock-ahead-min=0\nclock-ahead-max=0\n"
@@ -1108,6 +1109,7 @@ static void report_reason(const char *name, char *reason)
       facts.foreign[facts.foreign_count++] = (struct facts_foreign){"web", "192.0.2.30"}; \
       report(n3, "running-bind=::1 -192.0.2.30")) \
     X(overcommit, OK, "overcommit-disabled", report(n3, "overcommit=0")) \
+    X(unknown_output, OK, "server-output-unknown", report(n3, "misread=its `log-format`")) \
     X(no_landlock, OK, "sandbox-incomplete lacks_landlock=yes lacks_seccomp=", \
       report(n3, "sandbox-lacks=landlock")) \
     X(no_seccomp, OK, "sandbox-incomplete lacks_seccomp=yes", report(n3, "sandbox-lacks=seccomp ")) \

@@ -26,6 +26,7 @@ static struct redis_info info_of(const char *socket)
     assert_int_equal(redis_client_open(&endpoint, test_deadline(), &client, &problem), 0);
     assert_int_equal(redis_command_info(client, test_deadline(), &reply), 0);
     assert_int_equal(redis_info_parse(reply.item[0], &info), 0);
+    assert_true(info.is_sentinel || !redis_info_find_misread(reply.item[0]));
     return info;
 }
 
@@ -330,6 +331,33 @@ static void replica_list_is_limited(void **state)
     assert_int_equal(info.replica_count, 1);
 }
 
+static void what_is_not_understood_is_named(void **state)
+{
+    static const char *const cases[][2] = {
+        {"\nrole:master\r\n", "run_id"},
+        {"\nrole:primary\r\n", "role"},
+        {"\nmaster_repl_offset:0x10\r\n", "master_repl_offset"},
+        {"\nmaster_link_status:online\r\n", "master_link_status"},
+        {"\nslave0:ip=a,port=1,status=online,lag=0\r\n", "slaveN"},
+        {"\ndb0:count=3\r\n", "dbN"},
+    };
+
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
+        assert_string_equal(redis_info_find_misread(cases[i][0]), cases[i][1]);
+}
+
+static void parts_of_a_value_are_found_in_any_order(void **state)
+{
+    struct redis_info info;
+
+    assert_int_equal(redis_info_parse("slave0:lag=2,state=online\ndb0:expires=1,keys=3\n", &info),
+                     0);
+    assert_true(info.replicas[0].online);
+    assert_int_equal(info.replicas[0].lag_s, 2);
+    assert_int_equal(info.keys, 3);
+    assert_true(info.has_volatile_keys);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -347,6 +375,8 @@ int main(void)
         cmocka_unit_test(truncated_numbers_are_ignored),
         cmocka_unit_test(invalid_values_are_ignored),
         cmocka_unit_test(replica_list_is_limited),
+        cmocka_unit_test(what_is_not_understood_is_named),
+        cmocka_unit_test(parts_of_a_value_are_found_in_any_order),
     };
 
     signal(SIGPIPE, SIG_IGN);

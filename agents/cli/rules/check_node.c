@@ -335,6 +335,15 @@ static void check_overcommit(const struct facts *facts, const struct facts_node 
         findings_add(findings, FINDING_OVERCOMMIT_DISABLED, node->name);
 }
 
+static void check_output(const struct facts *facts, const struct facts_node *node,
+                         struct findings *findings)
+{
+    const char *misread = facts_selfcheck(node)->misread_output;
+
+    if (*misread)
+        findings_add(findings, FINDING_SERVER_OUTPUT_UNKNOWN, node->name, "what", misread);
+}
+
 static void check_sandbox(const struct facts *facts, const struct facts_node *node,
                           struct findings *findings)
 {
@@ -561,6 +570,7 @@ const struct node_check node_checks[] = {
     {"a save fits in the stop timeout", check_save, NEEDS(is_complete)},
     {"Redis is not bound to another service's address", check_foreign_bind, NEEDS(running_bind)},
     {"vm.overcommit_memory is set", check_overcommit, NEEDS(overcommit)},
+    {"the output of Redis is understood", check_output, NEEDS(misread_output)},
     {"the kernel supports the sandbox", check_sandbox, NEEDS(sandbox_lacks)},
     {"there is enough memory for a save", check_memory, NEEDS(used_bytes)},
     {"the backlog leaves room for keys", check_backlog, NEEDS(backlog_bytes)},

@@ -3,6 +3,7 @@ resident_PROGRAMS += agents/redis/redis-selfcheck
 agents_redis_redis_selfcheck_SOURCES = \
 	%D%/addresses.c \
 	%D%/files.c \
+	%D%/formats.c \
 	%D%/gate.c \
 	%D%/main.c %D%/private.h \
 	%D%/save.c \

@@ -247,6 +247,7 @@ static void report_running_server(const struct redis_server *server, bool is_bac
     report_save(server, client, &info);
     report_running_bind(client);
     report_running_settings(client, deadline_in(RESPONSE_MS));
+    report_misread_output(client, reply.item[0], deadline_in(RESPONSE_MS));
     state->responds = true;
     state->drift_reason = find_drift(server, client, &info);
     SELFCHECK_PRINT(drift_reason, state->drift_reason);

@@ -63,6 +63,9 @@ void report_direct_clients(const struct redis_server *server, struct redis_clien
 /* Prints the first other node whose running gate accepts no connection within the timeout. */
 void report_gate_ports(const struct report *report, int timeout_ms);
 
+/* Prints which output of the server is not understood. `info` is its reply to INFO. */
+void report_misread_output(struct redis_client *client, const char *info, struct deadline deadline);
+
 /* Prints "setting.NAME" for each setting that can clash, as far as the server responds in time. */
 void report_running_settings(struct redis_client *client, struct deadline deadline);
 
