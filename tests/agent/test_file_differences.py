@@ -10,7 +10,7 @@ import pytest
 
 import ocf
 from certificates import Authority
-from redis_kit import REDIS, freeze, run_selfcheck
+from redis_kit import REDIS, freeze, require, run_selfcheck
 
 SERVERS = [REDIS, *filter(None, os.environ.get("RHA_OTHER_SERVERS", "").split(":"))]
 KINDS = ("unsaved-harmful", "unsaved-harmless", "unsaved-users", "pending-edits")
@@ -120,6 +120,36 @@ def test_what_the_agent_overrides_for_the_aof_does_not_differ(node, differences)
     one.must("start")
     assert one.call("CONFIG", "GET", "dual-channel-replication-enabled")[1] == "no"
     assert differences(one) == {}
+
+
+def test_a_role_is_compared_with_its_line(started, differences):
+    lines = ["role reader ~* +get", "user app on nopass role=reader"]
+    one = started()
+    require(one.agent.params["binary"], "resetroles")
+    one.must("stop")
+    edit(one, *lines)
+    one.must("start")
+    assert differences(one) == {}
+    edit(one, "role reader ~a* +get", lines[1])
+    assert differences(one) == {"pending-edits": "role reader lacks permissions"}
+    edit(one, *lines)
+    one.call("ACL", "SETROLE", "reader", "+set")
+    assert differences(one) == {"unsaved-harmful": "role reader lacks permissions"}
+
+
+def test_an_edit_under_the_other_name_of_a_setting_is_one_edit(started, differences):
+    one = started()
+    require(one.agent.params["binary"], "commandlog-slow-execution-max-len")
+    edit(one, "commandlog-slow-execution-max-len 7")
+    assert differences(one) == {"pending-edits": "slowlog-max-len is 7 instead of 128"}
+
+
+def test_the_output_of_the_server_is_understood(started, compare):
+    one = started()
+    assert compare(one)["misread"] == ""
+    one.call("REPLICAOF", "NO", "ONE")
+    one.call("SET", "key", "value")
+    assert compare(one)["misread"] == ""
 
 
 def test_tls_does_not_differ(node, directory, port, differences):

@@ -9,7 +9,7 @@ import subprocess
 import pytest
 
 import ocf
-from redis_kit import promoted, stub_watch
+from redis_kit import each_server, promoted, require, stub_watch
 
 REPORT = """redis-ha-report 2 resource={} node=n1 state=has-primary primary=n1 down-since-exact=1
 node name=n1 presence=present status=primary since=1 epoch=1 offset=1 priority=100 host=127.0.0.1 port={}
@@ -72,6 +72,62 @@ def test_users_and_settings_are_copied(redis, sync):
     assert replica.call("ACL", "DRYRUN", "app", "SET", "z", "1") == "OK"
     assert "no differences found" in sync(primary, replica)[1]
     assert replica.call("ACL", "LIST") == primary.call("ACL", "LIST")
+
+
+@each_server
+@pytest.mark.parametrize("limit", ["db=0", "resetdbs"])
+def test_a_limit_on_databases_is_lifted(redis, sync, binary, limit):
+    require(binary, "resetdbs")
+    primary, replica = promoted(redis, binary=binary), promoted(redis, binary=binary)
+    primary.call("ACL", "SETUSER", "app", "on", f">{SECRET}", "~*", "+@all")
+    replica.call("ACL", "SETUSER", "app", "on", f">{SECRET}", "~*", "+@all", limit)
+    assert sync(primary, replica)[0] == 0
+    assert replica.call("ACL", "LIST") == primary.call("ACL", "LIST")
+
+
+@each_server
+def test_roles_are_copied(redis, sync, binary):
+    require(binary, "resetroles")
+    primary = promoted(
+        redis,
+        "role new ~n* +get (~m* +set)",
+        "role changed ~* &* +@read",
+        "user app on nopass role=new,changed",
+        "user plain on nopass",
+        binary=binary,
+    )
+    replica = promoted(
+        redis,
+        "role old ~* +@all",
+        "role changed ~c* db=0 +set (~d* +del)",
+        "user app on nopass role=old",
+        "user plain on nopass role=old",
+        binary=binary,
+    )
+    before = replica.call("ACL", "LIST")
+    code, output = sync(primary, replica)
+    assert code == 1 and "role old is not on the primary: would be deleted" in output
+    assert replica.call("ACL", "LIST") == before
+    assert sync(primary, replica, "--yes")[0] == 0
+    assert replica.call("ACL", "LIST") == primary.call("ACL", "LIST")
+
+
+@each_server
+def test_the_role_of_the_clusters_user_is_changed_only_after_the_user(redis, sync, binary):
+    require(binary, "resetroles")
+    primary = promoted(redis, "role admin +ping", binary=binary)
+    replica = promoted(redis, "role admin ~* &* +@all", "user default on nopass role=admin", binary=binary)
+    assert "lock out" in sync(primary, replica, "--yes")[1]
+    assert sync(primary, replica, "--yes")[0] == 0
+    assert replica.call("ACL", "LIST") == primary.call("ACL", "LIST")
+
+
+@each_server
+def test_the_time_limit_of_scripts_is_copied_once(redis, sync, binary):
+    primary, replica = promoted(redis, "lua-time-limit 700", binary=binary), promoted(redis, binary=binary)
+    code, output = sync(primary, replica)
+    assert code == 0 and output.count(" is 5000 instead of 700: copied") == 1
+    assert replica.call("CONFIG", "GET", "lua-time-limit")[1] == "700"
 
 
 APP = f"ACL SETUSER app on >{SECRET} ~* +get"

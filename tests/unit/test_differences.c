@@ -37,6 +37,12 @@ static void users_are_compared_by_what_they_allow(void **state)
         {"on #a ~* +@read -get", "on #a ~* -get +@read", "has other permissions", true},
         {"on #a ~* +get", "on #a ~* +get (~z -@all +set)", "lacks permissions", true},
         {"on #a ~* db=1 +get", "on #a ~* alldbs +get", "lacks permissions", true},
+        {"on #a ~* resetdbs +get", "on #a ~* db=0 +get", "lacks permissions", true},
+        {"on #a ~* db=0,1 +get", "on #a ~* db=1 +get", "has additional permissions", false},
+        {"on #a ~* -@all", "on #a ~* -@all role=r", "lacks permissions", true},
+        {"on #a (~x +get) role=r,s", "on #a (~x +get) role=s,r", nullptr, false},
+        {"on #a role=r,s", "on #a role=s", "has additional permissions", false},
+        {"on #a ~* +get", "on #a ~* future +get", "has other permissions", true},
         {"on #a ~* +@all", "on #a ~x +@all -keys", "has additional permissions", false},
         {"on #a ~* -@all +get +set", "on #a ~* -@all +set", "has additional permissions", false},
         {"on #a #b ~* +@all", "on #a ~* +@all", "has an additional password", false},
@@ -102,8 +108,14 @@ static void settings_are_harmful_if_the_replica_offers_less(void **state)
         {"requirepass=123", "requirepass=456", "requirepass has a different value", ""},
         {"vault.pin=123 future=a", "vault.pin=456 future=b", "",
          "vault.pin has a different value; future has a different value"},
-        {"bind=a dir=/a masterauth=a lua-time-limit=1 min-slaves-to-write=0",
-         "bind=b dir=/b masterauth=b lua-time-limit=2 min-slaves-to-write=1 only-here=1", "", ""},
+        {"lua-time-limit=1", "lua-time-limit=2", "", "lua-time-limit is 1 instead of 2"},
+        {"busy-reply-threshold=1 lua-time-limit=1", "busy-reply-threshold=2 lua-time-limit=2", "",
+         "busy-reply-threshold is 1 instead of 2"},
+        {"commandlog-slow-execution-max-len=1 slowlog-max-len=1",
+         "commandlog-slow-execution-max-len=2 slowlog-max-len=2", "",
+         "slowlog-max-len is 1 instead of 2"},
+        {"bind=a dir=/a masterauth=a min-slaves-to-write=0",
+         "bind=b dir=/b masterauth=b min-slaves-to-write=1 only-here=1", "", ""},
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -146,6 +158,54 @@ static void what_the_primary_lacks_is_a_surplus(void **state)
     }
 }
 
+/* The lines of ACL LIST are separated by semicolons. */
+static void read_acl(const char *text, struct running_config *config)
+{
+    cleanup_free char *copy = xstrdup(text);
+    cleanup_strlist struct strlist lines = {};
+
+    for (char *rest = copy; rest;)
+        strlist_add(&lines, xstrdup(strsep(&rest, ";")));
+    running_config_parse_users(&lines, config);
+}
+
+#define HOLDER "user app on #a resetchannels -@all role=r"
+
+static void roles_are_compared(void **state)
+{
+    static const struct {
+        const char *replica, *primary, *text;
+        enum report_group group;
+    } cases[] = {
+        {"role r ~* -@all +get;" HOLDER, "role r ~* -@all +get +set;" HOLDER,
+         "role r lacks permissions", REPORT_GROUP_USERS},
+        {"role r ~* db=0 +@all;" HOLDER, "role r ~* +@all;" HOLDER, "role r lacks permissions",
+         REPORT_GROUP_USERS},
+        {"role r ~* +@all;" HOLDER, "role r ~* -@all +get;" HOLDER,
+         "role r has additional permissions", REPORT_GROUP_SURPLUS},
+        {"user app on #a resetchannels -@all", "role r ~* +@all;" HOLDER,
+         "role r is missing; user app lacks permissions", REPORT_GROUP_USERS},
+        {"role old ~* +@all", "role new ~* +@all",
+         "role new is missing; role old is not on the primary", REPORT_GROUP_HARMLESS},
+        {"group g #a", "group g #b", "ACL LIST differs in lines that were not understood",
+         REPORT_GROUP_HARMLESS},
+    };
+
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        cleanup_running_config struct running_config replica = {}, primary = {};
+        cleanup_differences struct differences list = {};
+        struct report_comparison result = {};
+
+        read_acl(cases[i].replica, &replica);
+        read_acl(cases[i].primary, &primary);
+        differences_find(&replica, &primary, nullptr, &list);
+        differences_summarize(&list, &result);
+        for (enum report_group group = 0; group < REPORT_GROUPS; group++)
+            assert_string_equal(result.groups[group].text,
+                                group == cases[i].group ? cases[i].text : "");
+    }
+}
+
 static void thousands_of_users_fit_in_the_report(void **state)
 {
     cleanup_running_config struct running_config replica = {}, primary = {};
@@ -178,6 +238,7 @@ int main(void)
         cmocka_unit_test(command_rules_that_a_version_rewrites_are_not_harmful),
         cmocka_unit_test(settings_are_harmful_if_the_replica_offers_less),
         cmocka_unit_test(what_the_primary_lacks_is_a_surplus),
+        cmocka_unit_test(roles_are_compared),
         cmocka_unit_test(thousands_of_users_fit_in_the_report),
     };
 

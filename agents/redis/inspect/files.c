@@ -120,8 +120,40 @@ static enum config_change observe_difference(const struct comparison *comparison
     if (difference->subject == DIFFERENCE_USER)
         return config_history_observe_user(comparison->history, name,
                                            running_config_user(running, name), true);
+    if (difference->subject == DIFFERENCE_ROLE)
+        return config_history_observe_role(comparison->history, name,
+                                           running_config_role(running, name), true);
+    if (difference->subject == DIFFERENCE_OTHER_ACL)
+        return CONFIG_CHANGE_UNKNOWN;
     return config_history_observe_setting(comparison->history, name,
                                           strlist_lookup(&running->settings, name), true);
+}
+
+/*
+ * Observes all users and roles. Without `changed`, they agree with the files. Otherwise they may
+ * differ, and it gets those that were not last changed in the files.
+ */
+static void observe_acl(const struct comparison *comparison, struct strlist *changed)
+{
+    const struct {
+        const char *kind;
+        const struct strlist *list;
+        typeof(config_history_observe_user) *observe;
+    } parts[] = {{"user", &comparison->running->users, config_history_observe_user},
+                 {"role", &comparison->running->roles, config_history_observe_role}};
+
+    for (size_t part = 0; part < ARRAY_SIZE(parts); part++) {
+        for (size_t i = 0; i < parts[part].list->count; i++) {
+            cleanup_secret char *name = xstrdup(parts[part].list->item[i]);
+            char *rules = name;
+            enum config_change change;
+
+            strsep(&rules, " ");
+            change = parts[part].observe(comparison->history, name, rules, changed != nullptr);
+            if (changed && change != CONFIG_CHANGE_IN_FILES)
+                strlist_add(changed, xasprintf("%s %s", parts[part].kind, name));
+        }
+    }
 }
 
 /* Records that the server agrees with the files in all that has not been observed to differ. */
@@ -130,13 +162,7 @@ static void observe_the_rest(const struct comparison *comparison)
     const struct running_config *running = comparison->running;
 
     observe_modules(comparison, false);
-    for (size_t i = 0; i < running->users.count; i++) {
-        cleanup_secret char *name = xstrdup(running->users.item[i]);
-        char *rules = name;
-
-        strsep(&rules, " ");
-        config_history_observe_user(comparison->history, name, rules, false);
-    }
+    observe_acl(comparison, nullptr);
     for (size_t i = 0; i < running->settings.count; i++) {
         cleanup_secret char *name = xstrdup(running->settings.item[i]);
         char *value = name;
@@ -275,21 +301,6 @@ void files_compare(const struct strlist *request, const struct running_config *r
 
 /* ---- Files with which Redis cannot start ---- */
 
-static void list_changed_users(const struct comparison *comparison, struct strlist *changed)
-{
-    const struct strlist *users = &comparison->running->users;
-
-    for (size_t i = 0; i < users->count; i++) {
-        cleanup_secret char *name = xstrdup(users->item[i]);
-        char *rules = name;
-
-        strsep(&rules, " ");
-        if (config_history_observe_user(comparison->history, name, rules, true) !=
-            CONFIG_CHANGE_IN_FILES)
-            strlist_add(changed, xasprintf("user %s", name));
-    }
-}
-
 /* Returns false if no setting has ever been compared. Those that the cluster sets never are. */
 static bool list_changed_settings(const struct comparison *comparison, struct strlist *changed)
 {
@@ -318,7 +329,7 @@ void files_find_changes(const struct strlist *request, const struct running_conf
     struct comparison comparison = {.running = running, .history = open_history(request)};
     bool was_compared;
 
-    list_changed_users(&comparison, &comparison.harmful);
+    observe_acl(&comparison, &comparison.harmful);
     was_compared = list_changed_settings(&comparison, &comparison.harmful);
     if (observe_modules(&comparison, true) != CONFIG_CHANGE_IN_FILES)
         strlist_append(&comparison.harmful, "the modules", nullptr);

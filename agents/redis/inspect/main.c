@@ -46,12 +46,14 @@ static int read_server(const struct login *login, const char *server, bool is_lo
     return running_config_read(&endpoint, deadline, config);
 }
 
-static uint32_t checksum_of(const struct strlist *list)
+static uint32_t checksum_of_acl(const struct running_config *config)
 {
     uint64_t hash = STR_HASH_START;
 
-    for (size_t i = 0; i < list->count; i++)
-        hash = str_hash(hash, list->item[i]);
+    for (size_t i = 0; i < config->users.count; i++)
+        hash = str_hash(hash, config->users.item[i]);
+    for (size_t i = 0; i < config->roles.count; i++)
+        hash = str_hash(hash, config->roles.item[i]);
     return (uint32_t)(hash >> 32);
 }
 
@@ -70,7 +72,7 @@ static void compare(const struct strlist *request, const struct login *login, st
     if (!result.error) {
         differences_find(&replica, &primary, login->endpoint.username, &list);
         differences_summarize(&list, &result.summary);
-        result.users_checksum = checksum_of(&replica.users);
+        result.users_checksum = checksum_of_acl(&replica);
         result.can_load_dataset = !result.summary.groups[REPORT_GROUP_MODULES].count &&
                                   !differences_have_harmful_setting(&list, "databases");
         result.is_too_small = differences_have_harmful_setting(&list, "maxmemory") &&

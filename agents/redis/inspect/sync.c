@@ -16,6 +16,7 @@
 #include <string.h>
 
 constexpr int REPLY_MS = 5000;
+#define LOCKOUT "that could lock out redis-watch or replication"
 
 struct sync {
     const struct strlist *request;
@@ -87,6 +88,28 @@ static bool is_own_user(const struct target *target, const char *name)
            str_eq(name, user_or_default(replication_setting(target, "masteruser")));
 }
 
+static bool has_role(const struct running_config *config, const char *user, const char *role)
+{
+    return user_rules_have_role(running_config_user(config, user_or_default(user)), role);
+}
+
+/*
+ * Returns true if a change of the role could take permissions from the cluster itself. Those of its
+ * users are only known to be enough with the roles that they have on the source.
+ */
+static bool must_keep_role(const struct sync *run, const struct target *target, const char *role)
+{
+    const char *const users[] = {target->endpoint.username,
+                                 replication_setting(target, "masteruser")};
+
+    for (size_t i = 0; i < ARRAY_SIZE(users); i++) {
+        if (has_role(&target->config, users[i], role) &&
+            (target->keeps_own_users || !has_role(&run->source, users[i], role)))
+            return true;
+    }
+    return false;
+}
+
 /* Returns true if the source's users let the target connect for replication. */
 static bool allows_replication(const struct sync *run, const struct target *target)
 {
@@ -152,7 +175,7 @@ static const char *find_user_obstacle(const struct sync *run, const struct targe
                       running_config_user(&run->source, difference->name);
 
     if (target->keeps_own_users && is_own_user(target, difference->name))
-        return "that could lock out redis-watch or replication";
+        return LOCKOUT;
     if (!is_on_both || difference->is_harmful)
         return nullptr;
     if (!running_config_prints_same_rules(&target->config, &run->source))
@@ -196,10 +219,14 @@ static const char *find_obstacle(const struct sync *run, const struct target *ta
         return "correct `loadmodule` in redis.conf, and restart the server";
     if (difference->subject == DIFFERENCE_USER)
         return find_user_obstacle(run, target, difference);
+    if (difference->subject == DIFFERENCE_ROLE)
+        return must_keep_role(run, target, name) ? LOCKOUT : nullptr;
+    if (difference->subject == DIFFERENCE_OTHER_ACL)
+        return "compare those lines, and copy them by hand";
     if (str_eq(name, "protected-mode") && str_eq(value, "no"))
         return nullptr;
     if (str_starts(name, "tls-") || str_eq(name, "protected-mode") || str_eq(name, "requirepass"))
-        return "that could lock out redis-watch or replication";
+        return LOCKOUT;
     if (str_eq(name, "databases"))
         return "change it in redis.conf, and restart the server";
     return find_data_risk(run, target, name, value);
@@ -208,8 +235,19 @@ static const char *find_obstacle(const struct sync *run, const struct target *ta
 /* Beside an administrator, the default user is restricted on purpose. */
 static bool is_restricted_user(const struct target *target, const struct difference *difference)
 {
-    return difference->subject == DIFFERENCE_USER && str_eq(difference->name, "default") &&
-           running_config_user(&target->config, ADMIN_USER);
+    if (!running_config_user(&target->config, ADMIN_USER))
+        return false;
+    if (difference->subject == DIFFERENCE_ROLE)
+        return has_role(&target->config, "default", difference->name);
+    return difference->subject == DIFFERENCE_USER && str_eq(difference->name, "default");
+}
+
+static bool is_deletion(const struct sync *run, const struct difference *difference)
+{
+    if (difference->subject == DIFFERENCE_ROLE)
+        return !running_config_role(&run->source, difference->name);
+    return difference->subject == DIFFERENCE_USER &&
+           !running_config_user(&run->source, difference->name);
 }
 
 /*
@@ -223,6 +261,8 @@ static bool needs_confirmation(const struct sync *run, const struct target *targ
 
     if (difference->is_surplus || is_restricted_user(target, difference))
         return true;
+    if (difference->subject == DIFFERENCE_ROLE)
+        return is_deletion(run, difference);
     if (difference->subject == DIFFERENCE_USER) {
         actual = running_config_user(&target->config, name);
         wanted = running_config_user(&run->source, name);
@@ -234,12 +274,16 @@ static bool needs_confirmation(const struct sync *run, const struct target *targ
 }
 
 /*
- * Adds the rules that clear a user. `reset` also sets the flag sanitize-payload, which a user of
- * Redis 7.0 or older need not have. Redis 6 has no selectors.
+ * Adds the rules that clear a user. Only `reset` covers whatever a release has added. But it also
+ * sets the flag sanitize-payload, which a user of Redis 7.0 or older need not have. Redis 6 has no
+ * selectors.
  */
-static void add_reset(const char *actual, const char *wanted, struct strlist *command)
+static void add_user_reset(const struct target *target, const char *name, const char *wanted,
+                           struct strlist *command)
 {
-    if (strstr(wanted, "sanitize-payload")) {
+    const char *actual = running_config_user(&target->config, name);
+
+    if (!running_config_has_old_acl(&target->config) || strstr(wanted, "sanitize-payload")) {
         strlist_append(command, "reset", nullptr);
         return;
     }
@@ -248,27 +292,37 @@ static void add_reset(const char *actual, const char *wanted, struct strlist *co
         strlist_append(command, "clearselectors", nullptr);
 }
 
-/* Builds the command that removes a difference. ACL SETUSER applies all of its rules or none. */
+static void add_rules(const char *rules, struct strlist *command)
+{
+    cleanup_secret char *copy = xstrdup(rules);
+    char *state = nullptr;
+
+    for (char *rule = strtok_r(copy, " ", &state); rule; rule = strtok_r(nullptr, " ", &state))
+        strlist_add(command, xstrdup(rule));
+}
+
+/* Builds the command that removes a difference. The server applies all of its rules or none. */
 static void build_command(const struct sync *run, const struct target *target,
                           const struct difference *difference, struct strlist *command)
 {
     const char *name = difference->name;
-    cleanup_secret char *rules = xstrdup(running_config_user(&run->source, name));
-    char *state = nullptr;
+    bool is_role = difference->subject == DIFFERENCE_ROLE;
 
     if (difference->subject == DIFFERENCE_SETTING) {
         strlist_append(command, "CONFIG", "SET", name, strlist_lookup(&run->source.settings, name),
                        nullptr);
-        return;
+    } else if (is_deletion(run, difference)) {
+        strlist_append(command, "ACL", is_role ? "DELROLE" : "DELUSER", name, nullptr);
+    } else if (is_role) {
+        /* A role does not accept `reset`. */
+        strlist_append(command, "ACL", "SETROLE", name, nullptr);
+        add_rules("resetkeys resetchannels alldbs -@all clearselectors", command);
+        add_rules(running_config_role(&run->source, name), command);
+    } else {
+        strlist_append(command, "ACL", "SETUSER", name, nullptr);
+        add_user_reset(target, name, running_config_user(&run->source, name), command);
+        add_rules(running_config_user(&run->source, name), command);
     }
-    if (!rules) {
-        strlist_append(command, "ACL", "DELUSER", name, nullptr);
-        return;
-    }
-    strlist_append(command, "ACL", "SETUSER", name, nullptr);
-    add_reset(running_config_user(&target->config, name), rules, command);
-    for (char *rule = strtok_r(rules, " ", &state); rule; rule = strtok_r(nullptr, " ", &state))
-        strlist_add(command, xstrdup(rule));
 }
 
 /* Returns NULL on success, else the reason. */
@@ -288,13 +342,8 @@ static const char *copy(const struct sync *run, const struct target *target,
                            command.item[1]);
     if (difference->subject == DIFFERENCE_SETTING)
         return "the server refuses; change it in redis.conf, and restart the server";
-    return "the server does not accept these rules";
-}
-
-static bool is_deletion(const struct sync *run, const struct difference *difference)
-{
-    return difference->subject == DIFFERENCE_USER &&
-           !running_config_user(&run->source, difference->name);
+    return is_deletion(run, difference) ? "the server refuses to delete it"
+                                        : "the server does not accept these rules";
 }
 
 /* Returns the line that announces a change. */

@@ -64,10 +64,18 @@ void running_config_parse_info(struct strlist *reply, struct running_config *con
 void running_config_parse_users(struct strlist *reply, struct running_config *config)
 {
     for (size_t i = 0; i < reply->count; i++) {
-        if (str_starts(reply->item[i], "user ") && strchr(reply->item[i] + strlen("user "), ' '))
-            strlist_add(&config->users, xstrdup(reply->item[i] + strlen("user ")));
+        const char *line = reply->item[i], *name = line ? strchr(line, ' ') : nullptr;
+        bool has_rules = name && strchr(++name, ' ');
+
+        if (has_rules && str_starts(line, "user "))
+            strlist_add(&config->users, xstrdup(name));
+        else if (has_rules && str_starts(line, "role "))
+            strlist_add(&config->roles, xstrdup(name));
+        else if (line)
+            strlist_add(&config->other_acl, xstrdup(line));
     }
     sort(&config->users, " ");
+    sort(&config->roles, " ");
 }
 
 static void parse_settings(struct strlist *reply, struct running_config *config)
@@ -131,6 +139,8 @@ void running_config_clear(struct running_config *config)
 {
     strlist_clear(&config->modules);
     strlist_wipe(&config->users);
+    strlist_clear(&config->roles);
+    strlist_wipe(&config->other_acl);
     strlist_wipe(&config->settings);
 }
 
@@ -139,16 +149,25 @@ static int compare_prefix(const void *prefix, const void *item)
     return strncmp(prefix, *(char *const *)item, strlen(prefix));
 }
 
-const char *running_config_user(const struct running_config *config, const char *name)
+static const char *find_rules(const struct strlist *list, const char *name)
 {
-    const struct strlist *users = &config->users;
     cleanup_free char *prefix = xasprintf("%s ", name);
     char **found;
 
-    if (!users->count)
+    if (!list->count)
         return nullptr;
-    found = bsearch(prefix, users->item, users->count, sizeof(*users->item), compare_prefix);
+    found = bsearch(prefix, list->item, list->count, sizeof(*list->item), compare_prefix);
     return found ? *found + strlen(prefix) : nullptr;
+}
+
+const char *running_config_user(const struct running_config *config, const char *name)
+{
+    return find_rules(&config->users, name);
+}
+
+const char *running_config_role(const struct running_config *config, const char *name)
+{
+    return find_rules(&config->roles, name);
 }
 
 /* ---- Comparing ---- */
@@ -206,7 +225,7 @@ static void compare_modules(const struct running_config *replica,
     }
 }
 
-static bool rewrites_command_rules(const struct running_config *config)
+bool running_config_has_old_acl(const struct running_config *config)
 {
     return str_starts(config->version, "Redis 6.") || str_starts(config->version, "Redis 7.0.");
 }
@@ -216,7 +235,7 @@ bool running_config_prints_same_rules(const struct running_config *a,
 {
     if (str_eq(a->version, b->version))
         return true;
-    return !rewrites_command_rules(a) && !rewrites_command_rules(b);
+    return !running_config_has_old_acl(a) && !running_config_has_old_acl(b);
 }
 
 static void compare_users(const struct running_config *replica,
@@ -247,6 +266,81 @@ static void compare_users(const struct running_config *replica,
         add(list, DIFFERENCE_USER, false, name, describe_extra("user", name, primary));
         list->last->is_surplus = !str_starts(replica->users.item[i] + strlen(name), " off");
     }
+}
+
+/* A role matters only while an enabled user has it. */
+static bool is_role_in_use(const struct running_config *config, const char *role)
+{
+    for (size_t i = 0; i < config->users.count; i++) {
+        const char *rules = strchr(config->users.item[i], ' ') + 1;
+
+        if (!str_starts(rules, "off") && user_rules_have_role(rules, role))
+            return true;
+    }
+    return false;
+}
+
+/* Compares two roles as the permissions of a user, who is enabled if `is_in_use`. */
+static const char *compare_role(const char *actual, const char *wanted, bool is_in_use,
+                                bool *is_harmful)
+{
+    cleanup_free char *first = xasprintf("%s %s", is_in_use ? "on" : "off", actual);
+    cleanup_free char *second = xasprintf("%s %s", is_in_use ? "on" : "off", wanted);
+
+    return user_rules_compare(first, second, true, is_harmful);
+}
+
+static void compare_roles(const struct running_config *replica,
+                          const struct running_config *primary, struct differences *list)
+{
+    for (size_t i = 0; i < primary->roles.count; i++) {
+        cleanup_free char *name = name_of(primary->roles.item[i], " ");
+        const char *wanted = running_config_role(primary, name);
+        const char *actual = running_config_role(replica, name);
+        const char *phrase = "is missing";
+        bool is_harmful;
+
+        if (str_eq(actual, wanted))
+            continue;
+        is_harmful = is_role_in_use(primary, name);
+        if (actual)
+            phrase = compare_role(actual, wanted, is_harmful, &is_harmful);
+        if (!phrase)
+            continue;
+        add(list, DIFFERENCE_ROLE, is_harmful, name, xasprintf("role %s %s", name, phrase));
+        if (actual)
+            compare_role(wanted, actual, is_role_in_use(replica, name), &list->last->is_surplus);
+    }
+}
+
+static void find_extra_roles(const struct running_config *replica,
+                             const struct running_config *primary, struct differences *list)
+{
+    for (size_t i = 0; i < replica->roles.count; i++) {
+        cleanup_free char *name = name_of(replica->roles.item[i], " ");
+
+        if (running_config_role(primary, name))
+            continue;
+        add(list, DIFFERENCE_ROLE, false, name, describe_extra("role", name, primary));
+        list->last->is_surplus = is_role_in_use(replica, name);
+    }
+}
+
+/* A user can only be given a role that exists, and only a role without users can be deleted. */
+static void compare_acl(const struct running_config *replica, const struct running_config *primary,
+                        struct differences *list)
+{
+    cleanup_secret char *actual =
+        strlist_join((const char *const *)replica->other_acl.item, "\n", "\n");
+    cleanup_secret char *wanted =
+        strlist_join((const char *const *)primary->other_acl.item, "\n", "\n");
+
+    compare_roles(replica, primary, list);
+    compare_users(replica, primary, list);
+    find_extra_roles(replica, primary, list);
+    if (!str_eq(actual, wanted))
+        add(list, DIFFERENCE_OTHER_ACL, false, "aclfile",
+            xstrdup("ACL LIST differs in lines that were not understood"));
 }
 
 static char *describe_setting(const char *name, const char *actual, const char *wanted)
@@ -296,7 +390,7 @@ void differences_find(const struct running_config *replica, const struct running
         compare_modules(replica, primary, list);
     }
     if (!(list->unknown & REPORT_UNKNOWN_USERS))
-        compare_users(replica, primary, list);
+        compare_acl(replica, primary, list);
     if (!(list->unknown & REPORT_UNKNOWN_SETTINGS))
         compare_settings(replica, primary, list);
 }
@@ -332,7 +426,7 @@ static enum report_group group_of(const struct difference *difference)
         return difference->is_surplus ? REPORT_GROUP_SURPLUS : REPORT_GROUP_HARMLESS;
     if (difference->subject == DIFFERENCE_MODULE)
         return REPORT_GROUP_MODULES;
-    return difference->subject == DIFFERENCE_USER ? REPORT_GROUP_USERS : REPORT_GROUP_SETTINGS;
+    return difference->subject == DIFFERENCE_SETTING ? REPORT_GROUP_SETTINGS : REPORT_GROUP_USERS;
 }
 
 static void summarize_group(const struct differences *list, enum report_group group,

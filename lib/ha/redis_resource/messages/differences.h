@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Compares what a replica and its primary are running: versions, modules, ACL users and settings.
- * Redis replicates none of these. A struct running_config contains passwords and their hashes, so
- * it never leaves the process. The text of a difference contains neither.
+ * Compares what a replica and its primary are running: versions, modules, ACL users and roles, and
+ * settings. Redis replicates none of these. A struct running_config contains passwords and their
+ * hashes, so it never leaves the process. The text of a difference contains neither.
  *
  * This code parses what clients have stored in a server, so only redis-inspect may call it.
  */
@@ -19,10 +19,12 @@ struct running_config {
     bool is_of_files; /* This is what the files of the server that it is compared with would start.
                        */
     char version[64];
-    int64_t memory_used;     /* The bytes that count towards maxmemory. */
-    struct strlist modules;  /* NAME=VERSION, sorted. */
-    struct strlist users;    /* "NAME RULES", sorted. */
-    struct strlist settings; /* NAME=VALUE, sorted. */
+    int64_t memory_used;      /* The bytes that count towards maxmemory. */
+    struct strlist modules;   /* NAME=VERSION, sorted. */
+    struct strlist users;     /* "NAME RULES", sorted. */
+    struct strlist roles;     /* The same for the ACL roles of Valkey 9.2. */
+    struct strlist other_acl; /* The lines of ACL LIST that are neither. */
+    struct strlist settings;  /* NAME=VALUE, sorted. */
 };
 
 /*
@@ -34,18 +36,21 @@ struct running_config {
                                       struct deadline deadline, struct running_config *config);
 /* Reads the version and the modules from the reply to INFO, which is modified. */
 void running_config_parse_info(struct strlist *reply, struct running_config *config);
-/* Reads the users from the reply to ACL LIST. */
+/* Reads the users and roles from the reply to ACL LIST. */
 void running_config_parse_users(struct strlist *reply, struct running_config *config);
 void running_config_clear(struct running_config *config);
 #define cleanup_running_config __attribute__((cleanup(running_config_clear)))
 
 /* Returns the rules of a user as ACL LIST shows them, or NULL if there is no such user. */
 const char *running_config_user(const struct running_config *config, const char *name);
+const char *running_config_role(const struct running_config *config, const char *name);
 
 enum difference_subject {
     DIFFERENCE_VERSION,
     DIFFERENCE_MODULE,
     DIFFERENCE_USER,
+    DIFFERENCE_ROLE,
+    DIFFERENCE_OTHER_ACL,
     DIFFERENCE_SETTING,
 };
 
@@ -53,7 +58,7 @@ struct difference {
     enum difference_subject subject;
     bool is_harmful; /* Promoting the replica would lose data or lock clients out. */
     bool is_surplus; /* The primary lacks a user, password, permission or limit of the replica. */
-    char *name;      /* The module, user or setting. */
+    char *name;      /* The module, user, role or setting. */
     char *text;      /* A printable clause about the replica, such as "user app is missing". */
     struct difference *next;
 };
@@ -67,7 +72,10 @@ struct differences {
     for (const struct difference *difference = (list)->first; difference;                          \
          difference = difference->next)
 
-/* Fills `list`, which must be zeroed. `login` is the user that read both, or NULL for `default`. */
+/*
+ * Fills `list`, which must be zeroed, in an order in which the differences can be removed. `login`
+ * is the user that read both, or NULL for `default`.
+ */
 void differences_find(const struct running_config *replica, const struct running_config *primary,
                       const char *login, struct differences *list);
 bool differences_have_harmful_setting(const struct differences *list, const char *name);
@@ -76,6 +84,9 @@ void differences_clear(struct differences *list);
 
 /* Sets `unknown` and `groups` of a comparison, which has room for the first few texts only. */
 void differences_summarize(const struct differences *list, struct report_comparison *comparison);
+
+/* Returns true for Redis 7.0 and older. */
+bool running_config_has_old_acl(const struct running_config *config);
 
 /*
  * Returns true if both servers print the same command rules for the same ACL user. Redis 7.0 and
@@ -95,10 +106,12 @@ const char *user_rules_compare(const char *replica, const char *primary, bool pr
                                bool *is_harmful);
 /* Returns true if both definitions have the same passwords, and are both enabled or disabled. */
 bool user_rules_have_same_login(const char *a, const char *b);
+/* Returns true if the user, whose `rules` may be NULL, has this role. */
+bool user_rules_have_role(const char *rules, const char *role);
 
 /* ---- setting_rules.c ---- */
 
-/* Returns true if this server shows the setting under a newer name as well. */
+/* Returns true if this server shows the setting under its canonical name as well. */
 bool setting_is_alias(const char *name, const struct running_config *config);
 /* Returns true if redis-watch chooses the value, whatever the files say. */
 bool setting_is_set_by_watch(const char *name);

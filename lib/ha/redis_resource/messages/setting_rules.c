@@ -6,6 +6,7 @@
 #include "lib/ha/redis_resource/messages/differences.h"
 
 #include "lib/ha/redis_resource/settings/aof_settings.h"
+#include "lib/redis/conf.h"
 #include <fnmatch.h>
 #include <string.h>
 
@@ -44,19 +45,20 @@ bool setting_has_cluster_default(const char *name)
     return matches(name, "crash-memcheck-enabled", "replica-ignore-disk-write-errors");
 }
 
+/* Redis 6.2 shows some names with "slave" only. */
 bool setting_is_alias(const char *name, const struct running_config *config)
 {
-    bool has_redis_7_names = strlist_lookup(&config->settings, "hash-max-listpack-entries");
+    cleanup_free char *canonical = redis_conf_canonical_key(name);
 
-    return matches(name, "*slave*", "primaryauth", "primaryuser") ||
-           (has_redis_7_names && matches(name, "*ziplist*", "lua-time-limit"));
+    if (str_eq(name, canonical))
+        return false;
+    return matches(name, "*slave*") || strlist_lookup(&config->settings, canonical);
 }
 
 bool setting_is_shared(const char *name)
 {
     return !is_per_node(name) && !setting_is_set_by_watch(name) &&
-           !setting_has_cluster_default(name) && !aof_setting_is_overridden(name) &&
-           !matches(name, "lua-time-limit", "busy-reply-threshold");
+           !setting_has_cluster_default(name) && !aof_setting_is_overridden(name);
 }
 
 static bool has_value(const struct running_config *config, const char *name, const char *value)

@@ -11,7 +11,11 @@
 struct user {
     bool is_enabled;
     struct strlist passwords; /* Hashes, or `nopass`. */
-    struct strlist patterns;  /* Keys, channels and databases. */
+    struct strlist patterns;  /* Keys and channels. */
+    bool has_database_list;   /* Otherwise it may use all databases. */
+    struct strlist databases;
+    struct strlist roles;
+    struct strlist unknown;   /* The rules that may grant or restrict anything. */
     struct strlist commands;  /* In order, because a later rule overrides an earlier one. */
     struct strlist selectors; /* The tokens of all selectors, in order. */
 };
@@ -20,6 +24,9 @@ static void user_clear(struct user *user)
 {
     strlist_clear(&user->passwords);
     strlist_clear(&user->patterns);
+    strlist_clear(&user->databases);
+    strlist_clear(&user->roles);
+    strlist_clear(&user->unknown);
     strlist_clear(&user->commands);
     strlist_clear(&user->selectors);
 }
@@ -83,24 +90,43 @@ static void add_selector_token(struct strlist *selectors, const char *token)
     strlist_add(selectors, xstrdup(")"));
 }
 
+/* Adds the items of a rule such as "db=0,1". */
+static void add_items(struct strlist *list, char *rule)
+{
+    strsep(&rule, "=");
+    while (rule)
+        strlist_add(list, xstrdup(strsep(&rule, ",")));
+}
+
+static void add_rule(struct user *user, char *token)
+{
+    /* The roles follow the selectors. */
+    if (str_starts(token, "role=")) {
+        add_items(&user->roles, token);
+    } else if (user->selectors.count || *token == '(') {
+        add_selector_token(&user->selectors, token);
+    } else if (str_eq(token, "on") || str_eq(token, "off")) {
+        user->is_enabled = str_eq(token, "on");
+    } else if (*token == '#' || str_eq(token, "nopass")) {
+        strlist_add(&user->passwords, xstrdup(token));
+    } else if (*token == '+' || *token == '-') {
+        strlist_add(&user->commands, xstrdup(token));
+    } else if (str_starts(token, "db=") || str_eq(token, "resetdbs")) {
+        user->has_database_list = true;
+        add_items(&user->databases, token);
+    } else {
+        strlist_add(strchr("~%&", *token) ? &user->patterns : &user->unknown, xstrdup(token));
+    }
+}
+
 static void user_parse(const char *rules, struct user *user)
 {
     cleanup_secret char *copy = xstrdup(rules);
     char *state = nullptr;
 
     for (char *token = strtok_r(copy, " ", &state); token; token = strtok_r(nullptr, " ", &state)) {
-        if (is_implied(token))
-            continue;
-        if (user->selectors.count || *token == '(')
-            add_selector_token(&user->selectors, token);
-        else if (str_eq(token, "on") || str_eq(token, "off"))
-            user->is_enabled = str_eq(token, "on");
-        else if (*token == '#' || str_eq(token, "nopass"))
-            strlist_add(&user->passwords, xstrdup(token));
-        else if (*token == '+' || *token == '-')
-            strlist_add(&user->commands, xstrdup(token));
-        else
-            strlist_add(&user->patterns, xstrdup(token));
+        if (!is_implied(token))
+            add_rule(user, token);
     }
     sort_rules(&user->selectors);
 }
@@ -181,20 +207,24 @@ static bool covers_commands(const struct strlist *user, const struct strlist *ot
     return true;
 }
 
+static bool covers_databases(const struct user *user, const struct user *other)
+{
+    if (!user->has_database_list)
+        return true;
+    return other->has_database_list && includes(&user->databases, &other->databases);
+}
+
 /* Returns true if `user` may certainly do everything that `other` may. */
 static bool covers(const struct user *user, const struct user *other)
 {
     if (other->selectors.count && !is_same_sequence(&user->selectors, &other->selectors))
         return false;
-    if (!covers_patterns(user, other))
+    if (!is_same_sequence(&user->unknown, &other->unknown))
         return false;
-    for (size_t i = 0; i < user->patterns.count; i++) {
-        const char *pattern = user->patterns.item[i];
-        bool limits_databases = !strchr("~%&", *pattern);
-
-        if (limits_databases && !strlist_contains(&other->patterns, pattern))
-            return false;
-    }
+    if (!covers_patterns(user, other) || !covers_databases(user, other))
+        return false;
+    if (!includes(&user->roles, &other->roles))
+        return false;
     return covers_commands(&user->commands, &other->commands);
 }
 
@@ -248,4 +278,14 @@ bool user_rules_have_same_login(const char *a, const char *b)
     user_parse(b, &second);
     return first.is_enabled == second.is_enabled && includes(&first.passwords, &second.passwords) &&
            includes(&second.passwords, &first.passwords);
+}
+
+bool user_rules_have_role(const char *rules, const char *role)
+{
+    cleanup_user struct user user = {};
+
+    if (!rules || !strstr(rules, " role="))
+        return false;
+    user_parse(rules, &user);
+    return strlist_contains(&user.roles, role);
 }

@@ -144,6 +144,7 @@ int redis_default_user_is_admin(struct redis_client *client, struct deadline dea
                                            "CONFIG SET appendfsync no",
                                            "ACL SETUSER default",
                                            "ACL DELUSER none",
+                                           "ACL SETROLE none",
                                            "ACL LOAD",
                                            "REPLICAOF NO ONE",
                                            "SLAVEOF NO ONE",

@@ -119,15 +119,27 @@ enum config_change config_history_observe_setting(struct config_history *history
     return observe(item_of(history, redis_conf_setting_id(name)), value, differs);
 }
 
-enum config_change config_history_observe_user(struct config_history *history, const char *name,
-                                               const char *rules, bool differs)
+static enum config_change observe_rules(struct config_history *history, uint64_t id,
+                                        const char *rules, bool differs)
 {
-    struct item *item = item_of(history, redis_conf_user_id(name));
+    struct item *item = item_of(history, id);
 
-    /* A user that the record lacks was neither in the files nor in the server. */
+    /* A user or role that the record lacks was neither in the files nor in the server. */
     if (history->has_record && !item->is_recorded && !item->is_observed)
         item->value = str_hash(STR_HASH_START, "");
     return observe(item, rules ? rules : "", differs);
+}
+
+enum config_change config_history_observe_user(struct config_history *history, const char *name,
+                                               const char *rules, bool differs)
+{
+    return observe_rules(history, redis_conf_user_id(name), rules, differs);
+}
+
+enum config_change config_history_observe_role(struct config_history *history, const char *name,
+                                               const char *rules, bool differs)
+{
+    return observe_rules(history, redis_conf_role_id(name), rules, differs);
 }
 
 bool config_history_has_seen_setting(struct config_history *history, const char *name)

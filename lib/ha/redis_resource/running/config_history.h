@@ -43,12 +43,14 @@ struct config_history *config_history_open(const struct strlist *lines,
 
 /*
  * These record the server's present value, and return what was changed last if it `differs` from
- * the files. `rules` is NULL if the server lacks the user. A name that is observed again keeps its
- * first result.
+ * the files. `rules` is NULL if the server lacks the user or role. A name that is observed again
+ * keeps its first result.
  */
 enum config_change config_history_observe_setting(struct config_history *history, const char *name,
                                                   const char *value, bool differs);
 enum config_change config_history_observe_user(struct config_history *history, const char *name,
+                                               const char *rules, bool differs);
+enum config_change config_history_observe_role(struct config_history *history, const char *name,
                                                const char *rules, bool differs);
 
 /* Returns true if the setting has been observed since the server started. */
