@@ -95,3 +95,13 @@ def test_an_unknown_command_in_the_aof_is_named(node, binary, exit_reason, until
         file.write(b"*2\r\n$6\r\nNOSUCH\r\n$6\r\nsecret\r\n")
     reason = exit_reason(one)
     assert reason.startswith("[data-files-damaged ") and "secret" not in reason
+
+
+@each_server
+def test_a_replica_without_the_password_is_not_said_to_synchronize(pair, binary, until):
+    one, two = pair(binary=binary)
+    with one.client() as client:
+        client.call("CONFIG", "SET", "requirepass", "changed")
+        client.call("CLIENT", "KILL", "TYPE", "replica")
+    reason = until(lambda: two.agent("monitor", interval=10000).reason, "the link has been down for long enough")
+    assert reason.startswith("[replica-auth-failed]")

@@ -70,6 +70,18 @@ static void link_error_is_found(void **state)
     }
 }
 
+static void rejected_login_counts_until_a_sync_begins(void **state)
+{
+    static const char cause[] = "#PRIMARY aborted replication with an error: NOAUTH";
+    cleanup_free char *rejected = LOG(0, cause, "#Replica bio thread: Error reading sync metadata",
+                                      "#Replica bio thread: Error downloading RDB");
+    cleanup_free char *accepted = LOG(0, cause, "*Full resync from primary: 1a:0");
+    cleanup_free char *error = redis_log_link_error(rejected);
+
+    assert_string_equal(error, cause + 1);
+    assert_null(redis_log_link_error(accepted));
+}
+
 static bool reports_overflow(size_t style, const char *flags, time_t age_s)
 {
     cleanup_free char *entry = xasprintf(
@@ -141,6 +153,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(link_error_is_found),
+        cmocka_unit_test(rejected_login_counts_until_a_sync_begins),
         cmocka_unit_test(replica_is_recognized_among_other_flags),
         cmocka_unit_test(overflow_counts_only_while_it_is_recent),
         cmocka_unit_test(only_an_error_is_a_reason),

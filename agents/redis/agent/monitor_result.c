@@ -74,7 +74,7 @@ static char *link_down_reason(const struct redis_info *info, const char *log)
 
     if (log && strstr(log, "RDB format version"))
         return finding_reason(FINDING_RDB_VERSION_UNSUPPORTED, "log", log);
-    if (log && strstr(log, "AUTH"))
+    if (redis_log_is_auth_error(log))
         return finding_reason(FINDING_REPLICA_AUTH_FAILED, "address", address, "log", log);
     return finding_reason(FINDING_REPLICA_LINK_DOWN, "address", address, "log", log);
 }
@@ -106,7 +106,8 @@ static char *replication_failure_reason(const struct redis_monitor_input *input)
         return sync_failure_reason(detail, input->log);
     if (redis_is_detached(info))
         return xstrdup(*detail ? detail : "this replica is detached: there is no primary yet");
-    if (info->sync_in_progress)
+    /* Valkey 9 shows a request that was rejected as a sync in progress until it sends the next. */
+    if (info->sync_in_progress && (info->sync_bytes >= 0 || !redis_log_is_auth_error(input->log)))
         return xasprintf("full sync from %s:%d in progress", info->primary_host,
                          info->primary_port);
     if (info->link_up)

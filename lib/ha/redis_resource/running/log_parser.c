@@ -160,8 +160,8 @@ static char *extract_acl_error(char *text)
 
 static bool is_replication_error(const char *text)
 {
-    /* "Connection with master lost." does not give a cause. */
-    if (ends_with(text, " lost."))
+    /* "Connection with master lost." gives no cause, and Valkey's summaries follow the cause. */
+    if (ends_with(text, " lost.") || str_starts(text, "Replica bio thread: Error "))
         return false;
     return strcasestr(text, "master") || strcasestr(text, "primary") || strcasestr(text, "sync");
 }
@@ -178,6 +178,11 @@ static const char *shorten(const char *message)
         return message;
     cause += strlen(": ");
     return str_eq(cause, "short write") ? "no space left on its disk" : cause;
+}
+
+bool redis_log_is_auth_error(const char *error)
+{
+    return error && strstr(error, "AUTH");
 }
 
 char *redis_log_link_error(char *log)
@@ -198,6 +203,8 @@ char *redis_log_link_error(char *log)
         if (strstr(text, "onnecting to ")) {
             /* A detached replica logs a refused connection every second, which is expected. */
             is_detached = ends_with(text, detached) || ends_with(text, retired);
+        } else if (str_starts(text, "Full resync from ") && redis_log_is_auth_error(error)) {
+            error = nullptr;
         } else if (is_warning && !is_detached && is_replication_error(text)) {
             /* If an RDB file cannot be loaded, the cause is in the preceding line. */
             bool has_earlier_cause = previous_warning && str_starts(text, "Failed trying to load");

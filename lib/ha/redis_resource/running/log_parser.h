@@ -41,6 +41,8 @@ char *redis_log_exit_reason(char *log, const char *config, const struct privileg
  * modified. The caller frees the result.
  */
 char *redis_log_link_error(char *log);
+/* Returns true if such a warning, which may be NULL, says that the login was rejected. */
+bool redis_log_is_auth_error(const char *error);
 
 /*
  * Returns advice if the primary has recently aborted a full sync because the replica's output
