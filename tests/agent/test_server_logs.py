@@ -5,6 +5,7 @@ RHA_OTHER_SERVERS may name further executables, separated by colons.
 """
 
 import os
+import re
 import signal
 
 import pytest
@@ -84,17 +85,24 @@ def test_a_server_that_is_killed_while_it_loads_has_no_cause_in_its_log(redis, b
     assert one.agent.finish(start).reason.startswith("the server exited: it has logged no error")
 
 
+AOF_ENDS = {
+    "unknown command": b"*2\r\n$6\r\nNOSUCH\r\n$6\r\nsecret\r\n",
+    "garbage": b"?" * 100 + b"\r\n*1\r\n$4\r\nPING\r\n",
+}
+
+
 @each_server
-def test_an_unknown_command_in_the_aof_is_named(node, binary, exit_reason, until):
+@pytest.mark.parametrize("end", AOF_ENDS)
+def test_an_aof_that_does_not_load_is_named_without_advice_to_cut_it(node, binary, end, exit_reason, until):
     require(binary, "appenddirname")
     one = filled(node("appendonly yes", binary=binary))
     one.monitor(ocf.RUNNING_PROMOTED)
     until(lambda: one.info()["aof_rewrite_in_progress"] == "0", "there is an AOF")
     one.must("stop")
     with max(one.directory.glob("appendonlydir/*.incr.aof")).open("ab") as file:
-        file.write(b"*2\r\n$6\r\nNOSUCH\r\n$6\r\nsecret\r\n")
+        file.write(AOF_ENDS[end])
     reason = exit_reason(one)
-    assert reason.startswith("[data-files-damaged ") and "secret" not in reason
+    assert reason.startswith("[data-files-damaged ") and not re.search("secret|--fix|aof-load", reason)
 
 
 @each_server

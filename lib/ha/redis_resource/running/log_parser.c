@@ -316,7 +316,7 @@ char *redis_log_describe_damage(const char *cause)
                                            "The AOF manifest file contains",
                                            "Unable to obtain the AOF file"};
     /* These begin Redis's advice on a repair, its notice of the exit, or a client's data. */
-    static const char *const endings[] = {": make a backup", ". You can", "; ",
+    static const char *const endings[] = {" make a backup", ". You can", "; ",
                                           ", with args beginning with"};
     const char *detail = strstr(cause, " -> ");
     bool is_damaged = false;
@@ -333,6 +333,8 @@ char *redis_log_describe_damage(const char *cause)
         if (end)
             *end = '\0';
     }
+    for (size_t length = strlen(text); length && strchr(":. ", text[length - 1]);)
+        text[--length] = '\0';
     /* The message may quote the damaged bytes, and the CIB accepts only valid UTF-8. */
     for (char *c = text; *c; c++) {
         if (*c < ' ' || *c > '~')
