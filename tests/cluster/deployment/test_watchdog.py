@@ -9,11 +9,12 @@ from cluster.helpers.tutorial import run_documented
 from documents import commands
 from valkey import named
 
-# sbd must neither reset the host, nor take its CPUs with real-time priority.
+# sbd must neither reset the host or a node, nor take the CPUs with real-time priority.
 CONFINE = """set -e
 [ ! -e /proc/sysrq-trigger ] || mount --bind /dev/null /proc/sysrq-trigger
 mkdir /etc/systemd/system/sbd.service.d
 printf '[Service]\\nRestrictRealtime=yes\\nInaccessiblePaths=-/proc/sysrq-trigger\\n' >/etc/systemd/system/sbd.service.d/lab.conf
+echo 'CapabilityBoundingSet=~CAP_SYS_BOOT' >>/etc/systemd/system/sbd.service.d/lab.conf
 systemctl daemon-reload"""
 WITHOUT_WATCHDOG = "sbd enable watchdog=/dev/null --no-watchdog-validation SBD_MOVE_TO_ROOT_CGROUP=no --force"
 
@@ -36,10 +37,9 @@ def test_fencing_and_a_shutdown_with_only_a_watchdog(pytestconfig):
         other = lab.nodes_on()[0].name
         lab.wait(lambda: report(lab, other)["primary"] not in (None, old), 90, "another server is promoted")
 
-        # With one node gone, a second that left Corosync would have the last one reset.
-        [stop] = commands("docs/how-to/reboot.md", "Shut down the whole cluster")
+        # The last node is reset soon after it loses quorum, so the shutdown must have saved by then.
+        run_documented(lab.node(other), commands("docs/how-to/reboot.md", "Shut down the whole cluster")[0])
         for node in lab.nodes_on():
-            assert "Quorate:          Yes" in node.output("corosync-quorumtool -s")
-            node.run(stop, timeout=180)
             assert "DB saved on disk" in node.output(named("tail /var/log/redis/redis-server.log"))
-        assert all(node.output("systemctl is-active sbd") == "active" for node in lab.nodes_on())
+            assert node.run(named("pidof redis-server"), check=False).returncode == 1
+            assert node.output("systemctl is-active sbd") == "active"

@@ -72,17 +72,18 @@ def reboot_primary(cluster, primary):
 
 
 def shut_down_and_boot_all(cluster):
-    """No server may be left without quorum, because sbd would reset its node before it has saved."""
-    [stop] = commands("docs/how-to/reboot.md", "Shut down the whole cluster")
+    """Stops one node after the other. pcs requires --force once that loses quorum."""
+    disable, stop, enable = commands("docs/how-to/reboot.md", "Shut down the whole cluster")
     cluster.via_vip("SET", "kept", "across the shutdown")
-    for node in cluster.lab.nodes:
-        node.run(["corosync-quorumtool", "-s"])  # It fails without quorum.
-        node.run(stop, timeout=120)
-    for node in cluster.lab.nodes:
-        node.power_off()
+    cluster.node("n1").run(disable, timeout=180)
+    assert not any(cluster.processes(name, "redis-server") for name in cluster.names)
+    for name, force in (("n1", ""), ("n2", " --force"), ("n3", " --force")):
+        cluster.node(name).run(stop + force, timeout=120)
+        cluster.node(name).power_off()
     for node in cluster.lab.nodes:
         node.power_on()
     cluster.lab.wait_online()
+    cluster.node("n1").run(enable, timeout=120)
     cluster.wait_healthy()
     assert cluster.via_vip("GET", "kept") == "across the shutdown"
 
