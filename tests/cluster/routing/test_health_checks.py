@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The generated health checks only test a port, so the route has to keep readers from old data.
 
-An operator may add checks that log in.
+An operator may add checks that log in, and remove them again.
 """
 
 import time
@@ -13,6 +13,7 @@ from cluster.helpers.example import login_checks_config
 from cluster.helpers.harness import HAPROXY_CFG
 from cluster.helpers.load import connect
 from cluster.helpers.passwords import NEW_PASSWORD, add_new_password, remove_old_password
+from documents import commands
 
 READS_AFTER_RESTART = 200
 
@@ -56,7 +57,7 @@ def test_a_restarted_replica_serves_no_reads_from_its_files(cluster, with_daemon
     cluster.wait(lambda: cluster.usable_servers(primary, "reads") == {replica, other}, 60, "both replicas get readers")
 
 
-def test_checks_that_log_in_follow_a_failover_and_a_new_password(cluster):
+def test_checks_that_log_in_keep_working_and_can_be_removed(cluster):
     cluster.discard_after_test()
     for node in cluster.lab.nodes:
         node.write(HAPROXY_CFG, login_checks_config(cluster.address), 0o644)
@@ -72,3 +73,15 @@ def test_checks_that_log_in_follow_a_failover_and_a_new_password(cluster):
     for name in cluster.names:
         assert NEW_PASSWORD[:8] in cluster.haproxy_command(name, "get var proc.password")
     cluster.wait_healthy()
+
+    for node in cluster.lab.nodes:
+        node.run("\n".join(commands("docs/how-to/haproxy.md", "Remove the login from the health checks")))
+        assert "password" not in node.read(HAPROXY_CFG)
+    cluster.reload_haproxy("no-login")
+    primary = cluster.wait_healthy()
+    cluster.wait(
+        lambda: all(",L4OK," in cluster.haproxy_command(name, "show stat") for name in cluster.names)
+        and cluster.usable_servers(primary, "reads") == set(cluster.replicas()),
+        30,
+        "the servers pass checks that do not log in",
+    )
