@@ -242,6 +242,10 @@ PARTS = {
                             "gate_watermarks",
                             "file_differences",
                             "append_config",
+                            "server_logs",
+                            "server_grammar",
+                            "sync",
+                            "sentinel_lifecycle",
                         )
                     ),
                 ),
