@@ -112,7 +112,10 @@ def cppcheck():
         *output(
             "cppcheck",
             "--quiet",
+            # cppcheck 2.10 knows no C23, and would see neither null pointers nor the sizes of arrays.
             "--std=c11",
+            "-Dnullptr=NULL",
+            "-Dconstexpr=const",
             "--language=c",
             *OWN_FLAGS,
             "--enable=warning,performance,portability",
