@@ -51,7 +51,7 @@ static bool parse_legacy(const char *line, struct prefix *prefix)
     if (sscanf(line, "%9[0-9]:%*1[XCSM] %n", prefix->pid, &start) != 1 || !start)
         return false;
     /* The timestamp has one word or four, and the level is a sign of its own. */
-    for (int i = start; line[i] && i < start + STAMP_SIZE; i++) {
+    for (int i = start; i < start + STAMP_SIZE && line[i]; i++) {
         if (line[i] != ' ' || !line[i + 1] || !strchr(".-*#", line[i + 1]))
             continue;
         snprintf(prefix->stamp, sizeof(prefix->stamp), "%.*s", i - start, line + start);
