@@ -95,14 +95,16 @@ enum redis_quoting redis_conf_split_line(const char *line, struct strlist *words
     enum redis_quoting quoting = REDIS_QUOTING_COMMON;
     char *end = word;
 
-    for (line += strspn(line, blanks); *line && end; line += strspn(line, blanks)) {
+    for (line += strspn(line, blanks); *line; line += strspn(line, blanks)) {
         size_t length = part_length(line);
 
         end = decode_part(line, length, end);
         line += length;
         if (!end) {
             quoting = REDIS_QUOTING_UNBALANCED;
-        } else if (*line && !isspace((unsigned char)*line)) {
+            break;
+        }
+        if (*line && !isspace((unsigned char)*line)) {
             quoting = REDIS_QUOTING_JOINED;
         } else {
             *end = '\0';
