@@ -45,18 +45,22 @@ static int disconnect(int fd)
     return connect(fd, &unspecified, sizeof(unspecified)) ? -errno : 0;
 }
 
+int connection_copy(pid_t pid, int fd, const char *peer)
+{
+    cleanup_close int process = pidfd_of(pid);
+    int copy = process < 0 ? process : pidfd_copy_fd(process, fd);
+
+    if (copy < 0 || is_connected_to(copy, peer))
+        return copy;
+    close(copy);
+    return -ESTALE;
+}
+
 int connection_reset(pid_t pid, int fd, const char *peer)
 {
-    cleanup_close int process = pidfd_of(pid), copy = -1;
+    cleanup_close int copy = connection_copy(pid, fd, peer);
 
-    if (process < 0)
-        return process;
-    copy = pidfd_copy_fd(process, fd);
-    if (copy < 0)
-        return copy;
-    if (!is_connected_to(copy, peer))
-        return -ESTALE;
-    return disconnect(copy);
+    return copy < 0 ? copy : disconnect(copy);
 }
 
 int connections_reset(pid_t pid, const char *peer)

@@ -16,6 +16,9 @@
  */
 [[nodiscard]] int connection_reset(pid_t pid, int fd, const char *peer);
 
+/* Returns a duplicate of that connection instead, which the caller closes, or the same errors. */
+[[nodiscard]] int connection_copy(pid_t pid, int fd, const char *peer);
+
 /* Resets all of a process's TCP connections to `peer`. Returns 0 or a negative errno value. */
 [[nodiscard]] int connections_reset(pid_t pid, const char *peer);
 

@@ -6,6 +6,7 @@
 
 #include "agents/haproxy/server/ports.h"
 #include "agents/haproxy/server/stats.h"
+#include "lib/base/fd.h"
 #include "lib/base/str.h"
 #include "lib/process/connections.h"
 #include <errno.h>
@@ -98,23 +99,59 @@ bool sessions_next_client(char **sessions, const struct strlist *servers,
     return false;
 }
 
-/*
- * If a client has given up on a lost server, HAProxy only waits for the reply, and heeds neither a
- * reset of the client nor `shutdown sessions`.
- */
-static int reset_server_side(pid_t worker, const struct session_client *client,
-                             const struct haproxy_stat *stat)
+/* Returns the HOST:PORT of a server's row, which the caller frees, or NULL. */
+static char *peer_of(const struct haproxy_row *row)
+{
+    int port = 0;
+    cleanup_free char *host = haproxy_split_address(row->field[HAPROXY_ADDRESS], &port);
+
+    return host ? xasprintf("%s:%d", host, port) : nullptr;
+}
+
+static char *find_peer(const struct haproxy_stat *stat, const char *server)
 {
     for_each_row (row, stat) {
-        int port = 0;
         cleanup_free char *name = haproxy_row_name(row);
-        cleanup_free char *host = haproxy_split_address(row->field[HAPROXY_ADDRESS], &port);
-        cleanup_free char *peer = host ? xasprintf("%s:%d", host, port) : nullptr;
 
-        if (peer && str_eq(name, client->server))
-            return connection_reset(worker, client->server_fd, peer);
+        if (str_eq(name, server))
+            return peer_of(row);
     }
-    return -ENOENT;
+    return nullptr;
+}
+
+/* Returns true if any backend may open new connections to this address. */
+static bool is_in_use(const struct haproxy_stat *stat, const char *peer)
+{
+    for_each_row (row, stat) {
+        cleanup_free char *other = peer_of(row);
+
+        if (str_eq(other, peer) && haproxy_row_is_up(row))
+            return true;
+    }
+    return false;
+}
+
+/*
+ * Resets both sides of a session, and returns true if it has reset either. If a client has given up
+ * on a lost server, HAProxy only waits for the reply, and heeds neither a reset of the client nor
+ * `shutdown sessions`.
+ *
+ * The session may have ended, and a new writer may have its descriptor, with the same peer. While
+ * that peer is in use, a connection is therefore spared unless it has been idle since `listed_ms`.
+ */
+static bool reset_session(pid_t worker, const struct session_client *client,
+                          const struct haproxy_stat *stat, int64_t listed_ms)
+{
+    cleanup_free char *peer = find_peer(stat, client->server);
+    cleanup_close int server_side = peer ? connection_copy(worker, client->server_fd, peer) : -1;
+    bool has_client = connection_reset(worker, client->fd, client->address) == 0;
+
+    if (server_side < 0)
+        return has_client;
+    if (is_in_use(stat, peer) && connection_idle_ms(server_side) <= clock_ms() - listed_ms)
+        return has_client;
+    connection_abort(server_side);
+    return true;
 }
 
 int sessions_reset_clients(const struct haproxy_server *server, const struct strlist *servers,
@@ -122,18 +159,15 @@ int sessions_reset_clients(const struct haproxy_server *server, const struct str
 {
     cleanup_haproxy_stat struct haproxy_stat stat = {};
     pid_t worker = haproxy_worker_pid(reply);
+    int64_t listed_ms = clock_ms() - REQUEST_MS; /* The request was not sent before then. */
     struct session_client client;
     int count = 0;
 
     if (haproxy_stat_read(reply, &stat))
         stat.count = 0;
     /* The PID comes from the unprivileged worker, so it is verified before each reset. */
-    while (haproxy_is_ours(server, worker) && sessions_next_client(&reply, servers, &client)) {
-        int client_rc = connection_reset(worker, client.fd, client.address);
-        int server_rc = reset_server_side(worker, &client, &stat);
-
-        count += !client_rc || !server_rc;
-    }
+    while (haproxy_is_ours(server, worker) && sessions_next_client(&reply, servers, &client))
+        count += reset_session(worker, &client, &stat, listed_ms);
     return count;
 }
 
