@@ -14,7 +14,8 @@ static void check_line(const char *line)
 {
     char key[32] = "", directive[32] = "";
 
-    (void)sscanf(line, "%31s %31s", key, directive);
+    /* The server skips a vertical tab or form feed before a word, but neither ends one. */
+    (void)sscanf(line, " %31[^ \t\r] %31[^ \t\r]", key, directive);
     if (strcasecmp(key, "sentinel") == 0 &&
         (strcasecmp(directive, "myid") == 0 || strcasecmp(directive, "known-sentinel") == 0))
         abort();
