@@ -64,7 +64,8 @@ def login_checks_config(vip=None):
         lines = "".join(re.findall(r"(?m)^ +(?:set-var|option tcp-check|tcp-check)\b.*\n", own))
         (heading,) = re.finditer(rf"(?m)^{section}.*\n", text)
         text = text[: heading.end()] + lines + text[heading.end() :]
-    return text.replace("#bind 192.0.2.10:", f"bind {vip}:") if vip else text
+    text = text.replace("#bind 192.0.2.10:", f"bind {vip}:") if vip else text
+    return re.sub(r"(?m)^ *#.*\n", "", text)  # The comments describe checks that do not log in.
 
 
 def password_hash(password):
