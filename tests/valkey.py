@@ -19,7 +19,10 @@ if CHOSEN not in ("redis", "valkey", *CONDA_SERVERS):
     raise SystemExit(f"RHA_SERVER: unknown server '{CHOSEN}'; expected redis, valkey, {' or '.join(CONDA_SERVERS)}")
 SERVER = "valkey" if CHOSEN == "valkey" else "redis"  # This is also the name of Debian's system user.
 # Directories that cover the host's files on each node. `tests/prepare conda` fills them.
-LAYERS = [str(Path(__file__).resolve().parents[1] / f"build/conda/{CHOSEN}/layer")] if CHOSEN in CONDA_SERVERS else []
+PREFIX = Path(__file__).resolve().parents[1] / "build/conda" / CHOSEN
+LAYERS = [str(PREFIX / "layer")] if CHOSEN in CONDA_SERVERS else []
+# The server of the nodes, for use outside them. Another one might not read their files or their stream.
+PROGRAM = str(PREFIX / "bin/redis-server") if CHOSEN in CONDA_SERVERS else f"{SERVER}-server"
 NAMES = [
     (re.compile(pattern), name)
     for pattern, name in (

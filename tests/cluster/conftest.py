@@ -38,6 +38,7 @@ from demo.play import deploy  # noqa: E402
 from demo.screen import Screen  # noqa: E402
 from documents import commands  # noqa: E402
 from lab import Lab, LabError  # noqa: E402
+from valkey import PROGRAM  # noqa: E402
 
 
 # The distribution upgrade test must start on Debian 12.
@@ -334,7 +335,7 @@ def external_replica(cluster):
     passwords = re.findall("^(?:user|masteruser|masterauth) .*\n", cluster.example.text("redis.conf"), re.M)
     with tempfile.TemporaryDirectory(prefix="redis-ha-outsider-") as directory:
         server = cluster.lab.client.popen(
-            ["redis-server", "-"], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True
+            [PROGRAM, "-"], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True
         )
         server.stdin.write(
             f'port {REDIS}\ndir {directory}\nsave ""\nreplicaof {cluster.host_of(primary)} {REDIS}\n'

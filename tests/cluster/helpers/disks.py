@@ -13,7 +13,7 @@ from pathlib import Path
 from cluster.helpers.setup_cluster import DATA
 from observer.resp import Connection, Refused
 from ports import unused_port
-from valkey import named
+from valkey import PROGRAM, named
 from waits import until
 
 PAUSE_S = 0.01
@@ -71,7 +71,7 @@ def numbers_on_disk(node):
     with tempfile.TemporaryDirectory(prefix="redis-ha-disk-") as directory:
         shutil.copytree(aof, Path(directory, aof.name))
         options = ["--port", str(port), "--bind", "127.0.0.1", "--dir", directory, "--appendonly", "yes"]
-        with subprocess.Popen([named("redis-server"), *options], stdout=subprocess.DEVNULL) as server:
+        with subprocess.Popen([PROGRAM, *options], stdout=subprocess.DEVNULL) as server:
             try:
                 return set(map(int, until(load, "the copy is loaded")[0]))
             finally:

@@ -19,6 +19,7 @@ from cluster.helpers.setup_cluster import CONF, TOKEN, ProfileCluster
 from documents import sample_output
 from lab import LabError
 from observer.resp import Connection, Refused
+from valkey import PROGRAM
 
 AUTH_FILE = "/etc/redis-ha/upstream"
 READ_PORT, REPLICATION_PORT = 6381, 6383
@@ -107,7 +108,7 @@ def wait_value(cluster, key, value):
 class PlainServer:
     """A server with default settings and no persistence, on the client host."""
 
-    def __init__(self, lab, directory, *options, binary="redis-server", port=6379, password=OLD_PASSWORD):
+    def __init__(self, lab, directory, *options, binary=PROGRAM, port=6379, password=OLD_PASSWORD):
         self.lab, self.port, self.password = lab, port, password
         self.address = f"{lab.client.address}:{port}"
         self.argv = [
