@@ -112,7 +112,6 @@ def test_a_node_that_returns_gets_no_score_while_its_fencing_is_pending(fast):
     ids=["early_promotion", "unmanaged"],
 )
 def test_pacemaker_keeps_the_last_word(fast, change, undo, reason):
-    fast.clear_probe_history()
     fast.pcs(*change.split())
     fast.settle()
     old = fast.wait_healthy()
@@ -133,7 +132,6 @@ def test_it_is_turned_off_and_added_to_a_running_cluster(fast, uses_crmsh):
         fast.node("n1").run(command)
     assert requires(fast) == set()
     fast.node("n1").run(["cibadmin", "--delete-all", "--force", "--xpath", "//nvpair[@name='requires']"])
-    fast.clear_probe_history()
     fast.pcs("resource", "update", "redis", "node_down_after=0")
     fast.settle()
     extend_setup(fast.lab, SETUP.replace(">redis.sh", "--crmsh >redis.crm") if uses_crmsh else SETUP)

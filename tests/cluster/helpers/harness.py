@@ -24,7 +24,7 @@ from cluster.helpers.example import READS, REDIS, SENTINEL, SENTINEL_LOG, WRITES
 from cluster.helpers.users import ADMIN, admin_password  # noqa: E402
 
 CLONES = ("redis-clone", "sentinel-clone", "haproxy-clone")
-NO_FAULT = "[no-fault]"  # Such a result only replaces an entry of Pacemaker's history.
+PROBES = "//lrm_rsc_op[@id='{}_last_failure_0'][@operation='monitor'][@interval=0]"  # They found it running.
 PACEMAKER_LOG = "/var/log/pacemaker/pacemaker.log"
 VRRP_CLONE = "floating-ip-clone"
 SERVERS = ("redis-server", "redis-sentinel", "haproxy")
@@ -167,7 +167,7 @@ class Cluster:
         failed = [
             (f.get("node"), f.get("op_key"), f.get("exitcode"), f.get("exitreason"))
             for f in self.crm_mon().iterfind("failures/failure")
-            if not (expected and expected in f.get("exitreason", "")) and not f.get("exitreason").startswith(NO_FAULT)
+            if not (expected and expected in f.get("exitreason", ""))
         ]
         return [f for f in failed if deep_monitors or not (f[2] in DEGRADED and NO_PRIMARY_OR_QUORUM.match(f[3] or ""))]
 
@@ -446,7 +446,9 @@ class Cluster:
     # Administration
 
     def pcs(self, *args, timeout=90.0):
-        """Runs pcs on the first running node, and returns its output."""
+        """Runs pcs on the first running node, and returns its output. Like the guides, it prepares a reload."""
+        if args[:2] == ("resource", "update") and "=" in args[3]:
+            self.prepare_reload(args[2])
         return self.lab.nodes_on()[0].output(["pcs", *args], timeout=timeout)
 
     def set_property(self, name, value):
@@ -464,11 +466,15 @@ class Cluster:
         first.run(["crm_resource", "--cleanup"])
         self.wait(lambda: self.failures(expected=expected) == [], 60, "crm_mon lists no failures")
         self.settle()
-        self.clear_probe_history()
 
-    def clear_probe_history(self):
-        """Makes the next parameter change cause a reload and no restart. That fails in maintenance mode."""
-        self.lab.nodes_on()[0].run(["redis-ha", "prepare-reload"], check=False, timeout=90)
+    def prepare_reload(self, resource):
+        """Makes the next change of a parameter cause a reload and no restart. That fails in maintenance mode.
+
+        Until that change, failures() may list a "[no-fault]" result.
+        """
+        first = self.lab.nodes_on()[0]
+        if first.run(["cibadmin", "--query", "--xpath", PROBES.format(resource)], check=False).returncode == 0:
+            first.run(["redis-ha", "prepare-reload", resource], check=False, timeout=90)
 
     @contextmanager
     def maintenance(self):
@@ -526,7 +532,7 @@ class Cluster:
         time.
         """
         names = nodes or [node.name for node in self.fronts()]
-        self.clear_probe_history()
+        self.prepare_reload("haproxy")
         self.lab.node("n1").run(inline_command("docs/how-to/haproxy.md", RELOAD).replace("=2", f"={token}"), timeout=90)
         self.wait(
             lambda: all(f"token={token}" in self.node(name).read(RELOADED).split() for name in names),

@@ -53,7 +53,6 @@ def heartbeats_blocked(cluster, name):
 @contextmanager
 def node_down_after_off(cluster):
     def set_to(value):
-        cluster.clear_probe_history()
         cluster.pcs("resource", "update", "redis", f"node_down_after={value}")
         cluster.settle()
 

@@ -231,6 +231,7 @@ def test_redis_stays_stopped_if_ssh_loses_its_connection(tutorial, tool):
 
 def set_down_after(tutorial, milliseconds):
     """This may move the primary, so a test calls it before prepare()."""
+    tutorial.prepare_reload("redis")
     tutorial.shell("n1", f"pcs resource update redis down_after={milliseconds} && crm_resource --wait")
 
 

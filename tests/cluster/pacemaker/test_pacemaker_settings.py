@@ -237,7 +237,6 @@ def test_early_promotion_is_switched_off_and_on_in_a_running_cluster(readme):
         readme.settle()
         assert readme.server_processes() == pids
 
-    readme.clear_probe_history()
     configure("false")
     old = wait_successor_scheduled(readme)
     with scheduler_frozen(readme):

@@ -248,7 +248,6 @@ def test_processes_run_with_least_privilege(cluster):
 
 @pytest.mark.profiles("fast")
 def test_synchronous_mode_can_be_turned_on_and_off(cluster):
-    cluster.clear_probe_history()
     turn_on(cluster)
     verdict = crash_with_lagging_replicas(cluster)
     assert (verdict.lost_acknowledged, verdict.two_at_once) == ([], [])
