@@ -114,7 +114,8 @@ const struct param haproxy_param_table[] = {
         .longdesc =
             "An arbitrary string, such as a timestamp. Changing it makes every node validate the "
             "configuration and reload HAProxy without dropping connections. If validation fails, "
-            "the running configuration stays in effect and the monitor reports the error.",
+            "the running configuration stays in effect and the monitor reports the error. "
+            "Run redis-ha prepare-reload first, or the change may restart HAProxy.",
     },
     {.name = nullptr},
 };

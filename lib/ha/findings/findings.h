@@ -159,4 +159,13 @@ enum finding_id finding_parse_reason(const char *reason, struct strlist *args, c
 /* Returns true if the exit reason is tagged with this finding. */
 bool finding_reason_is(const char *reason, enum finding_id id);
 
+/*
+ * These commands change a reloadable parameter of one of our resources, without a restart. The
+ * arguments are string literals, and `id` appears twice.
+ */
+#define RELOAD_WITH_PCS(id, name, value)                                                           \
+    "redis-ha prepare-reload " id "; pcs resource update " id " " name "=" value
+#define RELOAD_WITH_CRMSH(id, name, value)                                                         \
+    "redis-ha prepare-reload " id "; crm resource param " id " set " name " " value
+
 #endif

@@ -14,7 +14,7 @@ from xml.etree import ElementTree
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-from documents import inline_command  # noqa: E402 - the path must be known first
+from documents import commands  # noqa: E402 - the path must be known first
 from lab import LabError  # noqa: E402
 from observer import Observer, Visits  # noqa: E402
 from observer.resp import fields  # noqa: E402
@@ -30,7 +30,6 @@ VRRP_CLONE = "floating-ip-clone"
 SERVERS = ("redis-server", "redis-sentinel", "haproxy")
 HAPROXY_CFG = "/etc/haproxy/haproxy.cfg"
 STATS_SOCKET = "/run/haproxy/admin.sock"
-RELOAD = "pcs resource update haproxy reload_token=2"
 RELOADED = "/run/redis-ha/haproxy/haproxy/instance"  # It has the token of the last reload.
 CRASH_HISTORY = "/run/redis-ha/redis/redis/crashes"  # A third crash within ten minutes leaves a server stopped.
 CRASH_HISTORIES = "/run/redis-ha/redis/*/crashes"  # Those of all Redis resources
@@ -532,8 +531,8 @@ class Cluster:
         time.
         """
         names = nodes or [node.name for node in self.fronts()]
-        self.prepare_reload("haproxy")
-        self.lab.node("n1").run(inline_command("docs/how-to/haproxy.md", RELOAD).replace("=2", f"={token}"), timeout=90)
+        [reload] = commands("docs/how-to/haproxy.md", "Reload the configuration")
+        self.lab.node("n1").run(reload.replace("=2", f"={token}"), timeout=120)
         self.wait(
             lambda: all(f"token={token}" in self.node(name).read(RELOADED).split() for name in names),
             90,

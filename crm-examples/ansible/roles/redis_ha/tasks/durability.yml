@@ -25,6 +25,7 @@
         msg: >-
           redis_ha_profile and redis_ha_settings would remove {{ lost | join(' and ') }}, without which
           a durable cluster accepts no writes. Nothing was changed. To give up durability, run
-          `pcs resource update {{ redis_ha_resource }} synchronous=false` on a node, and then the
+          `redis-ha prepare-reload {{ redis_ha_resource }};
+          pcs resource update {{ redis_ha_resource }} synchronous=false` on a node, and then the
           playbook again.
       when: (redis_ha_copies.stdout | default('{}', true) | from_json).get('copies') != 'memory'
