@@ -543,13 +543,13 @@ const struct verb verb_table[] = {
         .name = "prepare-reload",
         .run = cli_prepare_reload,
         .operand = "RESOURCE",
+        .requires_operand = true,
         .needs_ring = true,
         .summary = "Keep a changed parameter from causing a restart",
         .description =
             "Run this before you change a reloadable parameter of a Redis, Sentinel or HAProxy "
             "resource. After a cleanup or a refresh, Pacemaker would restart that resource instead "
-            "of reloading it, which closes connections or moves the primary. Without RESOURCE, all "
-            "of them are prepared.\n"
+            "of reloading it, which closes connections or moves the primary.\n"
             "Where it is necessary, the monitor returns one degraded result, which `crm_mon` lists "
             "as `[no-fault]` until the parameter changes. This takes a few seconds, and requires "
             "root.",

@@ -8,9 +8,9 @@
 #include "lib/base/clock.h"
 
 /*
- * Prepares the primitives with these IDs, a list that ends with NULL. Returns NULL once the CIB
- * shows that none would be restarted. Otherwise it returns the reason, which need not be freed.
+ * Prepares the primitive with this ID. Returns NULL once the CIB
+ * shows that it would not be restarted. Otherwise it returns the reason, which need not be freed.
  */
-const char *prepare_reload(const char *const *resources, struct deadline deadline);
+const char *prepare_reload(const char *resource, struct deadline deadline);
 
 #endif

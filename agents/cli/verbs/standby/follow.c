@@ -146,7 +146,7 @@ static int test_upstream(struct follow *run)
 }
 
 /* The parameters change one at a time, and no upstream may be sent the password of another. */
-static const char *set_parameters(const struct follow *run)
+static const char *set_parameters(struct follow *run)
 {
     bool has_new_login = !str_eq(run->auth_file, run->site.auth_file);
     bool has_new_address = !str_eq(run->address, run->site.upstream);
@@ -207,6 +207,7 @@ static int stop_writes(struct follow *run, struct write_pause **pause)
            run->address);
     if (site_confirm(site, "follow"))
         return CLI_NOT_DONE;
+    site_prepare_reload(site);
     if (!cli_query_report(site->resource, &site->report) || !*site->report.primary)
         return refuse_unchanged("there is no primary that could hand over; see redis-ha status");
     primary = *report_find(&site->report, site->report.primary);
@@ -368,7 +369,6 @@ static int run_follow(struct follow *run, const struct cli_args *args)
     rc = test_upstream(run);
     if (rc)
         return rc;
-    site_prepare_reload(&run->site);
     return run->site.tested.state == UPSTREAM_OWN_STANDBY ? hand_over(run) : replace_dataset(run);
 }
 

@@ -158,16 +158,19 @@ int site_confirm(const struct site *site, const char *word)
     return site->is_confirmed ? CLI_DONE : cli_confirm(word);
 }
 
-void site_prepare_reload(const struct site *site)
+void site_prepare_reload(struct site *site)
 {
-    const char *problem =
-        prepare_reload((const char *const[]){site->resource, nullptr}, deadline_in(PREPARE_MS));
+    const char *problem;
 
+    if (site->is_prepared)
+        return;
+    site->is_prepared = true;
+    problem = prepare_reload(site->resource, deadline_in(PREPARE_MS));
     if (problem)
         fprintf(stderr, "Warning: Pacemaker may restart the servers, because %s.\n", problem);
 }
 
-const char *site_set_parameter(const struct site *site, const char *name, const char *value)
+const char *site_set_parameter(struct site *site, const char *name, const char *value)
 {
     const char *const set[] = {
         "crm_resource", "--resource",        site->resource, "--set-parameter",
@@ -175,6 +178,7 @@ const char *site_set_parameter(const struct site *site, const char *name, const 
     const char *const delete[] = {"crm_resource",       "--resource", site->resource,
                                   "--delete-parameter", name,         nullptr};
 
+    site_prepare_reload(site);
     if (run_pacemaker_tool(value ? set : delete) == 0)
         return nullptr;
     return text_format("the parameter %s could not be changed: %s", name, tool_failure());

@@ -18,6 +18,7 @@ struct site {
     const char *resource;
     const char *upstream, *auth_file; /* The parameters in the CIB, or NULL. */
     bool is_confirmed;                /* --yes was given. */
+    bool is_prepared;                 /* site_prepare_reload() has run. */
     struct dump dump;
     struct report report;
     struct upstream_login login;   /* These two are from the last site_test(). */
@@ -43,10 +44,13 @@ int site_check_memory(const struct site *site);
 /* Asks the operator to type `word`, unless --yes was given. Returns an exit code. */
 int site_confirm(const struct site *site, const char *word);
 
-/* Keeps the change of a parameter from restarting the servers. This may take a few seconds. */
-void site_prepare_reload(const struct site *site);
+/*
+ * Keeps the change of a parameter from restarting the servers. site_set_parameter() does this too,
+ * but the first call may take seconds, so make it before writes are stopped.
+ */
+void site_prepare_reload(struct site *site);
 /* Sets a parameter, or deletes it if `value` is NULL. Returns NULL or the problem. */
-const char *site_set_parameter(const struct site *site, const char *name, const char *value);
+const char *site_set_parameter(struct site *site, const char *name, const char *value);
 
 /*
  * Sends a command to the tested upstream. Returns NULL or the problem. *reply, unless `reply` is

@@ -210,7 +210,10 @@ static int retire_server(struct site *site)
         return CLI_NOT_DONE;
     printf("%s will refuse all writes from now on, and this cluster will accept them.\n",
            site->upstream);
-    if (site_confirm(site, "take-over") || !cli_query_report(site->resource, &site->report))
+    if (site_confirm(site, "take-over"))
+        return CLI_NOT_DONE;
+    site_prepare_reload(site);
+    if (!cli_query_report(site->resource, &site->report))
         return CLI_NOT_DONE;
     if (site->report.state != REPORT_STANDBY)
         return refuse_unchanged("this cluster is no longer a standby; see redis-ha status");
@@ -399,7 +402,6 @@ int cli_take_over(const struct cli_args *args)
         return refuse_unchanged("this cluster is not a standby");
     if (site.upstream && check_users(&site, is_forced))
         return CLI_NOT_DONE;
-    site_prepare_reload(&site);
     if (is_forced && !*site.report.primary)
         rc = confirm_loss(&site);
     else if (!is_forced && site.upstream)
