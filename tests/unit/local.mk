@@ -36,6 +36,7 @@ unit_tests = \
 	%D%/test_haproxy_sessions \
 	%D%/test_haproxy_stats \
 	%D%/test_haproxy_writer \
+	%D%/test_last_failure \
 	%D%/test_log \
 	%D%/test_log_parser \
 	%D%/test_loop \

@@ -14,7 +14,6 @@
 #include "lib/ha/redis_resource/settings/action_state.h"
 #include "lib/ha/redis_resource/settings/loader.h"
 #include "lib/ha/redis_resource/settings/state_files.h"
-#include "lib/ha/resource/last_failure.h"
 #include "lib/ha/resource/process.h"
 #include <string.h>
 #include <time.h>
@@ -327,7 +326,7 @@ static const struct ocf_agent redis_agent = {
     .params = redis_param_table,
     .params_size = sizeof(struct redis_params),
     .actions = redis_actions,
-    .finish_monitor = last_failure_correct,
+    .finish_monitor = redis_finish_monitor,
 };
 
 int main(int argc, char **argv)

@@ -19,6 +19,7 @@
 #include "lib/ha/redis_resource/running/last_save.h"
 #include "lib/ha/redis_resource/settings/action_state.h"
 #include "lib/ha/redis_resource/settings/state_files.h"
+#include "lib/ha/resource/last_failure.h"
 #include "lib/ha/resource/process.h"
 #include "lib/ha/resource/product.h"
 #include "lib/process/run.h"
@@ -387,12 +388,14 @@ static enum ocf_exit report_past_crash(const struct redis_server *server, bool i
  * the confirmation. Without an entry, it waits for the monitor's timeout plus cluster-delay. Each
  * monitor therefore succeeds while the ring is stalled, and at least once after the election.
  */
-static bool should_defer_degradation(const struct redis_server *server,
-                                     const struct redis_watch_status *watch)
+static bool should_defer_degradation(const struct ocf_context *context)
 {
-    if (server->context->is_probe || watch->state == REDIS_WATCH_NONE)
-        return false;
-    return redis_watch_is_ring_changing(server, DC_ELECTION_MS + server->context->interval_ms);
+    return !context->is_probe && redis_watch_is_ring_changing(context, DC_ELECTION_MS + context->interval_ms);
+}
+
+enum ocf_exit redis_finish_monitor(const struct ocf_context *context, enum ocf_exit result)
+{
+    return last_failure_correct_unless(context, result, should_defer_degradation);
 }
 
 /* Checks the server, sets the exit reason, and returns the exit code. */
@@ -409,7 +412,7 @@ static enum ocf_exit report_state(const struct redis_server *server, struct redi
     if (crash)
         return report_past_crash(server, is_promoted_code(rc), crash);
     if ((rc == OCF_DEGRADED || rc == OCF_DEGRADED_PROMOTED) &&
-        should_defer_degradation(server, watch)) {
+        watch->state != REDIS_WATCH_NONE && should_defer_degradation(server->context)) {
         log_info("not reported while the cluster's membership is changing: %s", reason);
         (void)redis_reason_needs_reset(server, nullptr);
         return rc == OCF_DEGRADED ? OCF_SUCCESS : OCF_RUNNING_PROMOTED;

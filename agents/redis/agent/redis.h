@@ -182,6 +182,9 @@ bool redis_role_change_is_pending(const struct redis_monitor_input *input);
 /* Runs a monitor or a probe, and returns its exit code. */
 enum ocf_exit redis_monitor_server(const struct redis_server *server, struct redis_view *view);
 
+/* Works like last_failure_correct(), but adds no degraded result around a ring change. */
+enum ocf_exit redis_finish_monitor(const struct ocf_context *context, enum ocf_exit result);
+
 /* ---- status_without_watch.c ---- */
 
 /*

@@ -97,13 +97,13 @@ enum redis_failure_advice redis_watch_query_failure(const struct redis_server *s
     return REDIS_FAILURE_MOVING;
 }
 
-bool redis_watch_is_ring_changing(const struct redis_server *server, int64_t recent_ms)
+bool redis_watch_is_ring_changing(const struct ocf_context *context, int64_t recent_ms)
 {
-    struct deadline deadline = deadline_min(server->context->deadline, deadline_in(RING_PROBE_MS));
+    struct deadline deadline = deadline_min(context->deadline, deadline_in(RING_PROBE_MS));
     cleanup_free char *request = xasprintf("ring %d", (int)MIN(recent_ms, INT32_MAX));
     char line[REQUEST_LINE_SIZE] = "";
 
-    if (helper_request(server->context, request, deadline, line))
+    if (helper_request(context, request, deadline, line))
         return false;
     return str_starts(line, "done changing");
 }

@@ -85,7 +85,7 @@ enum redis_failure_advice redis_watch_query_failure(const struct redis_server *s
  * Returns true if Corosync's ring is stalled, or has changed within the last `recent_ms`. This can
  * take half a second. Returns false if redis-watch does not respond or does not know the request.
  */
-bool redis_watch_is_ring_changing(const struct redis_server *server, int64_t recent_ms);
+bool redis_watch_is_ring_changing(const struct ocf_context *context, int64_t recent_ms);
 
 /*
  * Returns true if clients cannot write, and another node's server has crashed or hangs. Returns
