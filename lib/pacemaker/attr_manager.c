@@ -181,7 +181,7 @@ struct attr_manager {
     struct update *updates;
     size_t update_count;
     bool batch_has_refresh;
-    bool is_verified; /* The effect of a request has been checked. */
+    bool is_verified; /* The effect of a batch has been checked. */
 };
 
 /* Builds a request. `attribute` is NULL for a task that does not concern a single attribute. */
@@ -302,24 +302,32 @@ static bool has_taken_effect(const struct update *update)
 
         if (rc && rc != -ENODATA)
             break;
-        is_missing = !values.count;
+        is_missing = !values.count || !str_eq(values.item[0], update->value);
     } while (is_missing && deadline_sleep(deadline, VERIFY_POLL_MS));
     return !is_missing;
 }
 
+/*
+ * Only the first batch is read back. A later one may meet a stalled ring, in which attrd applies
+ * nothing, and the wait would delay a failover.
+ */
 static int ipc_run(void *data)
 {
     struct attr_manager *manager = data;
     int rc = write_batch(manager, send_request);
+    bool has_value = false;
 
-    for (size_t i = 0; !rc && !manager->is_verified && i < manager->update_count; i++) {
+    if (rc || manager->is_verified)
+        return rc;
+    for (size_t i = 0; i < manager->update_count; i++) {
         if (str_is_empty(manager->updates[i].value))
             continue;
-        manager->is_verified = has_taken_effect(&manager->updates[i]);
-        if (!manager->is_verified)
-            rc = -EIO;
+        if (!has_taken_effect(&manager->updates[i]))
+            return -EIO;
+        has_value = true;
     }
-    return rc;
+    manager->is_verified = has_value;
+    return 0;
 }
 
 static int tool_run(void *manager)

@@ -29,6 +29,8 @@ def status_of(lab, name):
 def test_scores_and_statuses_reach_pacemaker_without_the_private_ipc(pytestconfig, tmp_path, function):
     with new_lab(pytestconfig, "attrd") as lab:
         break_ipc(lab, function, tmp_path)
+        for node in lab.nodes:  # A value that attrd had before is no proof that a request has worked.
+            node.run("for name in master-redis redis-status; do attrd_updater --name $name --update=-1; done")
         layout = Layout(lab, 3)
         old = write_confirmed(lab, layout, "kept")
         lab.node(old).run("kill -KILL $(pidof redis-server)")
