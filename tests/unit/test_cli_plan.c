@@ -17,6 +17,7 @@
 #include "agents/cli/verbs/setup/template.h"
 #include "lib/base/file.h"
 #include "lib/ha/text/format.h"
+#include "lib/process/run.h"
 #include <string.h>
 
 #define FILE_MAX 65536
@@ -722,6 +723,17 @@ static void test_synchronous_mode_is_set_on_a_new_or_existing_resource(void **st
     assert_false(plan_is_needed(&plan));
 }
 
+static void test_the_script_goes_on_if_a_reload_cannot_be_prepared(void **state)
+{
+    /* An alias takes effect from the next line on. */
+    static const char stubs[] = "alias redis-ha='echo prepare && false' pcs='echo pcs' crm_attribute=:\n";
+    cleanup_run struct run_result result = {};
+
+    plan.wants_synchronous = plan.has.redis = plan.has.vip = true;
+    assert_int_equal(run_program((const char *const[]){"/bin/sh", "-c", text_format("%s%s", stubs, render_cluster()), nullptr}, deadline_in(30000), &result), 0);
+    assert_contains(result.output, "prepare\nContinuing. The change may restart redis.\npcs cluster cib-push ");
+}
+
 static void test_redis_is_banned_from_voters(void **state)
 {
     plan.is_voter[2] = true;
@@ -894,6 +906,7 @@ int main(void)
         TEST(test_documented_edits_of_haproxy_cfg_are_kept),
         TEST(test_other_lines_of_haproxy_cfg_are_reported),
         TEST(test_haproxy_cfg_is_replaced_only_on_request),
+        TEST(test_the_script_goes_on_if_a_reload_cannot_be_prepared),
         TEST(test_redis_is_banned_from_voters),
         TEST(test_fast_failover_is_set_on_every_primitive_and_on_no_clone),
         TEST(test_down_after_of_the_operator_is_kept),

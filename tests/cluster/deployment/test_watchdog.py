@@ -38,8 +38,12 @@ def test_fencing_and_a_shutdown_with_only_a_watchdog(pytestconfig):
         lab.wait(lambda: report(lab, other)["primary"] not in (None, old), 90, "another server is promoted")
 
         # The last node is reset soon after it loses quorum, so the shutdown must have saved by then.
-        run_documented(lab.node(other), commands("docs/how-to/reboot.md", "Shut down the whole cluster")[0])
+        disable, stop, _ = commands("docs/how-to/reboot.md", "Shut down the whole cluster")
+        run_documented(lab.node(other), disable)
         for node in lab.nodes_on():
             assert "DB saved on disk" in node.output(named("tail /var/log/redis/redis-server.log"))
             assert node.run(named("pidof redis-server"), check=False).returncode == 1
             assert node.output("systemctl is-active sbd") == "active"
+        for node in lab.nodes_on():
+            node.run(f"{stop} --force", timeout=180)  # With one node gone, the first stop loses quorum.
+            assert node.run("pidof pacemakerd corosync", check=False).returncode == 1

@@ -9,7 +9,7 @@ Corosync's node list has addresses but no names, so Pacemaker uses the host name
 import pytest
 
 from cluster.helpers.example import WATCH_LOG
-from cluster.helpers.harness import HAPROXY_CFG, RELOAD
+from cluster.helpers.harness import HAPROXY_CFG
 from cluster.helpers.labs import undeployed_cluster
 
 
@@ -45,7 +45,7 @@ def test_vip_leaves_an_haproxy_that_listens_on_ipv4_only(ipv6_cluster):
     for port in (6380, 6381):
         config = config.replace(f"bind :::{port} v4v6", f"bind :{port}")
     cluster.node(name).write(HAPROXY_CFG, config, 0o600)
-    cluster.node("n1").run(RELOAD)
+    cluster.pcs("resource", "update", "haproxy", "reload_token=2")
     cluster.wait(lambda: cluster.attributes("haproxy-status")[name] == "degraded", 60, "HAProxy is degraded")
     cluster.wait(lambda: cluster.vip_node() not in (None, name), 60, "the virtual IP has moved")
     cluster.wait_healthy()
