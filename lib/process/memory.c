@@ -9,7 +9,6 @@
 #include "lib/base/strlist.h"
 #include "lib/process/proc.h"
 #include <dirent.h>
-#include <inttypes.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -189,63 +188,40 @@ int64_t memory_swapped(pid_t pid)
 
 /* ---- Waiting for memory ---- */
 
-/* Returns true if a cgroup is above its throttling limit, or full while its OOM killer is off. */
+/*
+ * Returns true if a cgroup is full while its OOM killer is off, or above its throttling limit. The
+ * page cache does not count for that, because a stalled disk fills it with dirty pages.
+ */
 static bool is_held_back(const struct memory_group *group)
 {
     cleanup_strlist struct strlist directories = {};
 
     list_directories(group, &directories);
     for (size_t i = 0; i < directories.count; i++) {
-        int64_t throttle = read_throttle(group->hierarchy, directories.item[i]);
+        const char *directory = directories.item[i];
+        int64_t throttle = read_throttle(group->hierarchy, directory);
 
-        if (throttle >= 0 && read_number(directories.item[i], "memory.current", "") > throttle)
+        if (throttle >= 0 && read_number(directory, "memory.stat", group->hierarchy->usage_key) >= throttle)
             return true;
-        if (read_number(directories.item[i], group->hierarchy->events_file, "under_oom ") > 0)
+        if (read_number(directory, group->hierarchy->events_file, "under_oom ") > 0)
             return true;
     }
     return false;
 }
 
-/* Returns the microseconds in which some process has waited for memory, or -1 without PSI. */
-static int64_t read_pressure_us(const char *directory, const char *file)
-{
-    cleanup_free char *path = xasprintf("%s/%s", directory, file);
-    cleanup_free char *text = nullptr;
-    int64_t total_us;
-
-    if (file_read(path, TEXT_MAX, &text) < 0 ||
-        sscanf(text, "some %*s %*s %*s total=%" SCNd64, &total_us) != 1)
-        return -1;
-    return total_us;
-}
-
-static struct memory_sample take_sample(const struct proc_id *id, const struct memory_group *group)
-{
-    struct memory_sample sample = {
-        .taken_ms = clock_ms(), .major_faults = proc_major_faults(id), .pressure_us = -1};
-
-    if (group->hierarchy)
-        sample.pressure_us = read_pressure_us(group->directory, "memory.pressure");
-    if (sample.pressure_us < 0)
-        sample.pressure_us = read_pressure_us("/proc/pressure", "memory");
-    return sample;
-}
-
-/* Pressure and limits concern other processes too, so they count only while this one is blocked. */
+/*
+ * A thread that waits for a stalled disk completes no faults. The kernel's memory pressure is no
+ * evidence: it covers other processes, and rises when their pages cannot be written to that disk.
+ */
 bool memory_is_awaited(const struct proc_id *id, const struct memory_group *group,
                        struct memory_sample *last)
 {
     struct memory_sample before = *last;
-    int64_t elapsed_ms;
-    bool is_pressed;
+    int64_t faults_min;
 
-    *last = take_sample(id, group);
-    if (!before.taken_ms)
-        before = *last;
-    elapsed_ms = last->taken_ms - before.taken_ms;
-    if (last->major_faults - before.major_faults >= MAX(FAULTS_MIN, elapsed_ms / FAULT_INTERVAL_MS))
+    *last = (struct memory_sample){.taken_ms = clock_ms(), .major_faults = proc_major_faults(id)};
+    faults_min = MAX(FAULTS_MIN, (last->taken_ms - before.taken_ms) / FAULT_INTERVAL_MS);
+    if (before.taken_ms && last->major_faults - before.major_faults >= faults_min)
         return true;
-    is_pressed = before.pressure_us >= 0 && elapsed_ms &&
-                 last->pressure_us - before.pressure_us >= elapsed_ms * 1000 / 2;
-    return proc_awaits_disk(id) && (is_pressed || is_held_back(group));
+    return proc_awaits_disk(id) && is_held_back(group);
 }

@@ -47,13 +47,13 @@ int64_t memory_swapped(pid_t pid);
 
 /* The counters at the previous call of memory_is_awaited(). It is zeroed before the first. */
 struct memory_sample {
-    int64_t taken_ms, major_faults, pressure_us;
+    int64_t taken_ms, major_faults;
 };
 
 /*
- * Returns true if a process of that cgroup is seen to wait for memory: it keeps reading pages back
- * from a disk, or it is blocked while its cgroup is at a limit or memory has been short for half of
- * the time since the previous call.
+ * Returns true if the main thread of a process of that cgroup is seen to wait for memory: it keeps
+ * reading pages back from a disk, or it is blocked while memory that cannot be reclaimed fills its
+ * cgroup.
  */
 struct proc_id;
 bool memory_is_awaited(const struct proc_id *id, const struct memory_group *group,

@@ -40,7 +40,7 @@ struct stat_line {
 };
 
 /*
- * Parses /proc/PID/stat. The second field is the command name in parentheses, which may contain any
+ * Parses the file stat of one thread, which is the main thread if `pid` names a process. The second field is the command name in parentheses, which may contain any
  * character, so parsing starts at the last closing parenthesis.
  */
 static int read_stat(pid_t pid, struct stat_line *line)
@@ -50,7 +50,7 @@ static int read_stat(pid_t pid, struct stat_line *line)
     char path[64];
     int rc;
 
-    snprintf(path, sizeof(path), "/proc/%d/stat", pid);
+    snprintf(path, sizeof(path), "/proc/%d/task/%d/stat", pid, pid);
     rc = file_read(path, STAT_MAX, &text);
     if (rc)
         return rc == -ENOENT ? -ESRCH : rc;

@@ -47,7 +47,7 @@ bool proc_is_dying(const struct proc_id *id);
 bool proc_is_stuck(const struct proc_id *id);
 /* Returns true if its main thread is in uninterruptible sleep, which nearly always means I/O. */
 bool proc_awaits_disk(const struct proc_id *id);
-/* Returns how often the process has had to read a page from a disk, or 0 if that is unknown. */
+/* Returns how often the main thread has had to read a page from a disk, or 0 if that is unknown. */
 int64_t proc_major_faults(const struct proc_id *id);
 /*
  * Returns the nanoseconds that the main thread has spent running or waiting for a CPU, or 0 if

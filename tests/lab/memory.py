@@ -52,18 +52,19 @@ def set_limit(directory, megabytes):
 
 @contextmanager
 def exhausted(directory, pid):
-    """Makes a process wait for any further memory, in a cgroup of its own below `directory`. It is not killed."""
-    if not _is_v1(directory):
-        raise LabError("a stall for lack of memory requires version 1 of cgroups")
-    own = directory / "exhausted"
+    """Makes a process wait for any further memory, in a cgroup of its own beside `directory`. It is not killed."""
+    own = directory.with_name(f"{directory.name}-exhausted")
+    limit, unlimited = ("memory.limit_in_bytes", "-1") if _is_v1(directory) else ("memory.high", "max")
     own.mkdir()
     try:
-        (own / "memory.oom_control").write_text("1")
+        if _is_v1(directory):
+            (own / "memory.oom_control").write_text("1")
+        (own / ("memory.swappiness" if _is_v1(directory) else "memory.swap.max")).write_text("0")
         (own / "cgroup.procs").write_text(str(pid))
-        set_limit(own, 16)
+        (own / limit).write_text("16M")
         yield
     finally:
-        (own / "memory.limit_in_bytes").write_text("-1")
+        (own / limit).write_text(unlimited)
         for member in (own / "cgroup.procs").read_text().split():
             (directory / "cgroup.procs").write_text(member)
         own.rmdir()

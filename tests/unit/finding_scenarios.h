@@ -624,7 +624,7 @@ static void report_reason(const char *name, char *reason)
     X(server_has_waited_for_memory, OK, "memory-short node=n3 swapped=", \
       n3->redis.oom.limit = 1; n3->redis.oom.stall_s = NOW_S - 5) \
     X(server_waited_long_ago, OK, "", n3->redis.oom.limit = 1; n3->redis.oom.stall_s = NOW_S - 3600) \
-    X(server_is_in_swap, OK, "memory-short node=n3 time=", \
+    X(swap_alone_is_no_shortage, OK, "", \
       n3->redis.oom.limit = 1; n3->redis.oom.swapped = 100000000) \
     X(fork_was_killed, OK, "out-of-memory node=n2", \
       n2->redis.oom.limit = 1; n2->redis.oom.fork_s = NOW_S - 5) \

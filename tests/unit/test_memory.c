@@ -19,7 +19,7 @@
 static struct memory_hierarchy hierarchy;
 static struct memory_group group = {.hierarchy = &hierarchy};
 static struct memory_sample sample;
-static int64_t now_ms, faults, pressure_us;
+static int64_t now_ms, faults;
 static bool is_in_kernel;
 
 bool is_blocked(const struct proc_id *id)
@@ -44,14 +44,9 @@ static void put(const char *name, const char *text)
     assert_int_equal(file_write_unsynced(path, text, 0600), 0);
 }
 
-/* Returns the verdict after 100 ms with so many major faults and so much pressure. */
-static bool is_awaited_after(int64_t new_faults, int64_t pressure_ms)
+/* Returns the verdict after 100 ms with so many major faults. */
+static bool is_awaited_after(int64_t new_faults)
 {
-    cleanup_free char *text = xasprintf("some avg10=0.00 avg60=0.00 avg300=0.00 total=%" PRId64
-                                        "\nfull avg10=0.00 avg60=0.00 avg300=0.00 total=0\n",
-                                        pressure_us += pressure_ms * 1000);
-
-    put("service/memory.pressure", text);
     now_ms += 100;
     faults += new_faults;
     return memory_is_awaited(&(struct proc_id){}, &group, &sample);
@@ -81,29 +76,33 @@ static void the_lowest_limit_of_either_kind_counts(void **state)
 static void a_throttled_process_waits_for_memory(void **state)
 {
     put("memory.high", "1000000\n");
-    put("memory.current", "1100000\n");
-    assert_false(is_awaited_after(0, 0));
+    put("memory.stat", "anon 1100000\n");
+    assert_false(is_awaited_after(0));
     is_in_kernel = true;
-    assert_true(is_awaited_after(0, 0));
-    put("memory.current", "900000\n");
-    assert_false(is_awaited_after(0, 0));
+    assert_true(is_awaited_after(0));
+    put("memory.stat", "anon 900000\n");
+    assert_false(is_awaited_after(0));
 }
 
-static void pressure_counts_only_for_a_blocked_process(void **state)
+static void a_stalled_disk_is_not_taken_for_memory(void **state)
 {
     is_in_kernel = true;
-    assert_false(is_awaited_after(0, 5000)); /* The first total says nothing about the present. */
-    assert_true(is_awaited_after(0, 80));
-    assert_false(is_awaited_after(0, 10));
-    is_in_kernel = false;
-    assert_false(is_awaited_after(0, 100));
+    put("service/memory.high", "1000000\n");
+    put("service/memory.current", "1100000\n");
+    put("service/memory.stat", "anon 400000\nfile 700000\nfile_dirty 700000\n");
+    put("service/memory.pressure", "some avg10=99.00 avg60=99.00 avg300=99.00 total=0\n");
+    assert_false(is_awaited_after(0));
+    put("service/memory.pressure", "some avg10=99.00 avg60=99.00 avg300=99.00 total=100000\n");
+    assert_false(is_awaited_after(0));
 }
 
 static void only_repeated_major_faults_count(void **state)
 {
-    assert_false(is_awaited_after(1000, 0));
-    assert_false(is_awaited_after(1, 0));
-    assert_true(is_awaited_after(8, 0));
+    assert_false(is_awaited_after(1000)); /* The first total says nothing about the present. */
+    assert_false(is_awaited_after(1));
+    assert_true(is_awaited_after(8));
+    is_in_kernel = true;
+    assert_false(is_awaited_after(0)); /* The disk has stalled. */
 }
 
 static void the_kernel_reports_swap(void **state)
@@ -117,7 +116,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(the_lowest_limit_of_either_kind_counts, setup),
         cmocka_unit_test_setup(a_throttled_process_waits_for_memory, setup),
-        cmocka_unit_test_setup(pressure_counts_only_for_a_blocked_process, setup),
+        cmocka_unit_test_setup(a_stalled_disk_is_not_taken_for_memory, setup),
         cmocka_unit_test_setup(only_repeated_major_faults_count, setup),
         cmocka_unit_test(the_kernel_reports_swap),
     };

@@ -77,7 +77,7 @@ void rule_out_of_memory(const struct facts *facts, const struct facts_node *node
         finding_escalate(finding, failed_save->state);
 }
 
-/* ---- Stalls and swap ---- */
+/* ---- Stalls ---- */
 
 void rule_memory_stall(const struct facts *facts, const struct facts_node *node,
                        struct findings *findings)
@@ -86,13 +86,13 @@ void rule_memory_stall(const struct facts *facts, const struct facts_node *node,
     bool has_stalled = facts->now_s < oom->stall_s + REPORTED_S;
     struct finding *finding;
 
-    if (!oom->is_stalled && !has_stalled && !oom->swapped)
+    if (!oom->is_stalled && !has_stalled)
         return;
     finding = findings_add(findings, oom->is_stalled ? FINDING_MEMORY_STALL : FINDING_MEMORY_SHORT,
                            node->name);
     finding_set(finding, "memory", format_bytes((int64_t)oom->limit));
     finding_set(finding, "swapped", oom->swapped ? format_bytes((int64_t)oom->swapped) : "");
-    finding_set(finding, "time", has_stalled ? format_time(oom->stall_s, facts->now_s) : "");
+    finding_set(finding, "time", format_time(oom->stall_s, facts->now_s));
 }
 
 /* ---- The limit ---- */

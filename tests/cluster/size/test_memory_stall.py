@@ -8,14 +8,10 @@ import pytest
 
 from cluster.helpers.findings import finding_ids, wait_finding
 from cluster.helpers.load import connect
-from lab.memory import LEGACY_ROOT
 
 STALL_S = 6  # This is three times the longest down_after of a profile.
 
-pytestmark = [
-    pytest.mark.topologies("limited"),
-    pytest.mark.skipif(not LEGACY_ROOT.exists(), reason="this requires the memory controller of cgroup v1"),
-]
+pytestmark = pytest.mark.topologies("limited")
 
 
 @contextmanager

@@ -225,6 +225,7 @@ static void add_node(const struct watch *watch, const struct protocol_member *m,
         node->file_loss = display->file_loss;
         node->lacks_aof = state->newest.is_durable && state->full && !state->vote.is_on_disk;
         node->is_busy = state->is_busy;
+        /* The kernel shows a wait for memory as one for a disk. */
         node->awaits_disk = m->last.awaits_disk && !display->oom.is_stalled;
         node->is_last_copy = display->diagnostics.is_last_copy;
         node->path = reachability_describe(watch, m);

@@ -16,7 +16,6 @@
 constexpr int REAP_MS = 3000;
 constexpr int LOCATE_MS = 3000; /* The interval at which a move to another cgroup is looked for. */
 constexpr int STALL_MS = 1000;  /* A shorter silence is no stall, and a shorter relief ends none. */
-constexpr int64_t SWAPPED_MIN = 32 << 20; /* In bytes. Idle pages of an empty server are fewer. */
 
 struct oom_monitor {
     struct watch *watch;
@@ -85,23 +84,16 @@ bool oom_monitor_on_silence(struct oom_monitor *monitor, int64_t silent_ms)
         monitor->awaited_ms = clock_ms();
     kills->is_stalled = silent_ms >= STALL_MS && clock_ms() < monitor->awaited_ms + STALL_MS;
     if (kills->is_stalled && !was_stalled) {
+        int64_t swapped = memory_swapped(watch->local.process.pid);
+
         kills->stall_s = (uint64_t)time(nullptr);
+        kills->swapped = swapped > 0 ? (uint64_t)swapped : 0;
         kills->limit = (uint64_t)memory_group_limit(&monitor->group);
         log_error("the server is waiting for memory; the limit is %" PRIu64 " MB",
                   kills->limit / 1000000);
         oom_kills_save(&watch->context, kills);
     }
     return is_awaited;
-}
-
-static void measure_swap(struct oom_monitor *monitor)
-{
-    struct oom_kills *kills = &monitor->watch->history.display.oom;
-    int64_t swapped = memory_swapped(monitor->watch->local.process.pid);
-
-    kills->swapped = swapped >= SWAPPED_MIN ? (uint64_t)swapped : 0;
-    if (kills->swapped && !kills->limit)
-        kills->limit = (uint64_t)memory_group_limit(&monitor->group);
 }
 
 void oom_monitor_on_attach(struct oom_monitor *monitor)
@@ -144,10 +136,8 @@ void oom_monitor_on_info(struct oom_monitor *monitor, const struct redis_info *i
     if (has_risen(monitor))
         monitor->rose_ms = clock_ms();
     end_silence(monitor);
-    if (clock_ms() >= monitor->located_ms + LOCATE_MS) {
+    if (clock_ms() >= monitor->located_ms + LOCATE_MS)
         locate(monitor);
-        measure_swap(monitor);
-    }
     if (ended_forks != monitor->ended_forks) {
         if (monitor->rose_ms && clock_ms() < monitor->rose_ms + REAP_MS)
             judge_fork(monitor, info);
@@ -163,7 +153,6 @@ void oom_monitor_on_exit(struct oom_monitor *monitor)
     struct oom_kills *kills = &monitor->watch->history.display.oom;
 
     end_silence(monitor);
-    kills->swapped = 0;
     if (!has_risen(monitor))
         return;
     kills->server_s = (uint64_t)time(nullptr);
@@ -178,7 +167,6 @@ struct oom_monitor *oom_monitor_open(struct watch *watch)
     monitor->watch = watch;
     monitor->count = -1;
     watch->history.display.oom = oom_kills_load(&watch->context);
-    watch->history.display.oom.swapped = 0;
     end_silence(monitor);
     return monitor;
 }

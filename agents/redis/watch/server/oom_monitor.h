@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Notices that the kernel has killed the local server, or a fork of it, for lack of memory, and
- * that the server waits for memory or is in swap. The results go into the display record.
+ * that the server waits for memory. The results go into the display record.
  */
 #ifndef RHA_REDIS_WATCH_SERVER_OOM_MONITOR_H
 #define RHA_REDIS_WATCH_SERVER_OOM_MONITOR_H

@@ -17,7 +17,7 @@ struct oom_kills {
     uint64_t sync_s;  /* A replica had asked for a full sync when this fork was killed. */
     uint64_t stall_s; /* The server did not respond, and was waiting for memory. */
     bool is_stalled;  /* It still does. */
-    uint64_t swapped; /* The bytes of it that are in swap now, unless they are few. */
+    uint64_t swapped; /* The bytes of it that were in swap when that began. */
 };
 
 extern const struct field oom_kills_fields[];
