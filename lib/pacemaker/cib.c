@@ -216,7 +216,8 @@ int cib_is_monitor_lost(const char *node, const char *resource, int64_t interval
 int cib_find_probes(const char *resource, struct deadline deadline, struct strlist *nodes,
                     struct strlist *calls)
 {
-    cleanup_free char *path = xasprintf("//node_state[@join='member'][.//" RUNNING_PROBE "]", resource, resource);
+    cleanup_free char *path =
+        xasprintf("//node_state[@join='member'][.//" RUNNING_PROBE "]", resource, resource);
     cleanup_free char *attributes =
         xasprintf("//node_state/@uname | //" RUNNING_PROBE "/@call-id", resource, resource);
     cleanup_strlist struct strlist values = {};

@@ -66,7 +66,8 @@ const char *tool_failure(void);
 
 /*
  * Finds the probes that have found a resource running, and are on record as its last failure with
- * no action since. Appends the node and the call ID of each to the two lists. A lost node is omitted.
+ * no action since. Appends the node and the call ID of each to the two lists. A lost node is
+ * omitted.
  */
 [[nodiscard]] int cib_find_probes(const char *resource, struct deadline deadline,
                                   struct strlist *nodes, struct strlist *calls);

@@ -201,7 +201,8 @@ static bool is_held_back(const struct memory_group *group)
         const char *directory = directories.item[i];
         int64_t throttle = read_throttle(group->hierarchy, directory);
 
-        if (throttle >= 0 && read_number(directory, "memory.stat", group->hierarchy->usage_key) >= throttle)
+        if (throttle >= 0 &&
+            read_number(directory, "memory.stat", group->hierarchy->usage_key) >= throttle)
             return true;
         if (read_number(directory, group->hierarchy->events_file, "under_oom ") > 0)
             return true;

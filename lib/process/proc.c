@@ -40,8 +40,9 @@ struct stat_line {
 };
 
 /*
- * Parses the file stat of one thread, which is the main thread if `pid` names a process. The second field is the command name in parentheses, which may contain any
- * character, so parsing starts at the last closing parenthesis.
+ * Parses the file stat of one thread, which is the main thread if `pid` names a process. The second
+ * field is the command name in parentheses, which may contain any character, so parsing starts at
+ * the last closing parenthesis.
  */
 static int read_stat(pid_t pid, struct stat_line *line)
 {

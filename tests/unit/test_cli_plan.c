@@ -726,12 +726,18 @@ static void test_synchronous_mode_is_set_on_a_new_or_existing_resource(void **st
 static void test_the_script_goes_on_if_a_reload_cannot_be_prepared(void **state)
 {
     /* An alias takes effect from the next line on. */
-    static const char stubs[] = "alias redis-ha='echo prepare && false' pcs='echo pcs' crm_attribute=:\n";
+    static const char stubs[] =
+        "alias redis-ha='echo prepare && false' pcs='echo pcs' crm_attribute=:\n";
     cleanup_run struct run_result result = {};
 
     plan.wants_synchronous = plan.has.redis = plan.has.vip = true;
-    assert_int_equal(run_program((const char *const[]){"/bin/sh", "-c", text_format("%s%s", stubs, render_cluster()), nullptr}, deadline_in(30000), &result), 0);
-    assert_contains(result.output, "prepare\nContinuing. The change may restart redis.\npcs cluster cib-push ");
+    assert_int_equal(
+        run_program((const char *const[]){"/bin/sh", "-c",
+                                          text_format("%s%s", stubs, render_cluster()), nullptr},
+                    deadline_in(30000), &result),
+        0);
+    assert_contains(result.output,
+                    "prepare\nContinuing. The change may restart redis.\npcs cluster cib-push ");
 }
 
 static void test_redis_is_banned_from_voters(void **state)

@@ -85,7 +85,8 @@ static void the_first_run_after_a_short_maintenance_repairs(void **state)
 
 static void a_monitor_that_runs_on_time_is_not_lost(void **state)
 {
-    lost_interval_ms = FREQUENT_MS; /* The history looks like this if its first result is degraded. */
+    lost_interval_ms =
+        FREQUENT_MS; /* The history looks like this if its first result is degraded. */
     assert_int_equal(monitor_after(0, FREQUENT_MS, OCF_DEGRADED), OCF_DEGRADED);
     assert_int_equal(monitor_after(FREQUENT_MS, DEEP_MS, OCF_SUCCESS), OCF_SUCCESS);
 }

@@ -390,7 +390,8 @@ static enum ocf_exit report_past_crash(const struct redis_server *server, bool i
  */
 static bool should_defer_degradation(const struct ocf_context *context)
 {
-    return !context->is_probe && redis_watch_is_ring_changing(context, DC_ELECTION_MS + context->interval_ms);
+    return !context->is_probe &&
+           redis_watch_is_ring_changing(context, DC_ELECTION_MS + context->interval_ms);
 }
 
 enum ocf_exit redis_finish_monitor(const struct ocf_context *context, enum ocf_exit result)
@@ -411,8 +412,8 @@ static enum ocf_exit report_state(const struct redis_server *server, struct redi
         crash = redis_crash_pending_reason(server, watch);
     if (crash)
         return report_past_crash(server, is_promoted_code(rc), crash);
-    if ((rc == OCF_DEGRADED || rc == OCF_DEGRADED_PROMOTED) &&
-        watch->state != REDIS_WATCH_NONE && should_defer_degradation(server->context)) {
+    if ((rc == OCF_DEGRADED || rc == OCF_DEGRADED_PROMOTED) && watch->state != REDIS_WATCH_NONE &&
+        should_defer_degradation(server->context)) {
         log_info("not reported while the cluster's membership is changing: %s", reason);
         (void)redis_reason_needs_reset(server, nullptr);
         return rc == OCF_DEGRADED ? OCF_SUCCESS : OCF_RUNNING_PROMOTED;

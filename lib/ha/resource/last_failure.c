@@ -15,13 +15,14 @@
 
 #define MONITORS_FILE "monitors"
 #define STATE_FILE    "last-failure"
-/* A longer grace would hide a monitor that a short maintenance has lost from the other's first run. */
+/* A longer grace would hide a monitor that a short maintenance has lost from the other's first run.
+ */
 constexpr int GRACE_MS = 1000;
 constexpr int RECORDED_MS = 5000; /* A result has reached the CIB after this time. */
 
 struct state {
-    int64_t stamp;     /* The cib_change_stamp() at which the request was last looked for. */
-    bool is_requested; /* It was found then. */
+    int64_t stamp;       /* The cib_change_stamp() at which the request was last looked for. */
+    bool is_requested;   /* It was found then. */
     int64_t degraded_by; /* The interval of the monitor whose last attempt was a degraded result. */
     struct repair repair;
 };
@@ -85,8 +86,10 @@ static bool is_replacement_requested(const struct ocf_context *context, struct d
     return state->is_requested;
 }
 
-/* Pacemaker records only a change of the exit code, so a monitor's attempts alternate with a success. */
-static enum ocf_exit replacing_result(const struct ocf_context *context, struct state *state, enum ocf_exit result, const char *purpose)
+/* Pacemaker records only a change of the exit code, so a monitor's attempts alternate with a
+ * success. */
+static enum ocf_exit replacing_result(const struct ocf_context *context, struct state *state,
+                                      enum ocf_exit result, const char *purpose)
 {
     bool is_promoted = result == OCF_RUNNING_PROMOTED || result == OCF_DEGRADED_PROMOTED;
     enum ocf_exit degraded = is_promoted ? OCF_DEGRADED_PROMOTED : OCF_DEGRADED;
@@ -105,7 +108,8 @@ static bool is_running(enum ocf_exit result)
            result == OCF_DEGRADED_PROMOTED;
 }
 
-enum ocf_exit last_failure_correct_unless(const struct ocf_context *context, enum ocf_exit result, bool (*must_wait)(const struct ocf_context *context))
+enum ocf_exit last_failure_correct_unless(const struct ocf_context *context, enum ocf_exit result,
+                                          bool (*must_wait)(const struct ocf_context *context))
 {
     struct deadline deadline = deadline_min(context->deadline, deadline_in(CIB_QUERY_MS));
     struct state state = {};
@@ -122,7 +126,8 @@ enum ocf_exit last_failure_correct_unless(const struct ocf_context *context, enu
     if (!purpose) {
         state.degraded_by = 0;
         repair_not_needed(&state.repair, context, REPAIR_LAST_FAILURE);
-    } else if (clock_ms() >= state.repair.last_ms + RECORDED_MS && !(must_wait && must_wait(context)) &&
+    } else if (clock_ms() >= state.repair.last_ms + RECORDED_MS &&
+               !(must_wait && must_wait(context)) &&
                repair_try(&state.repair, context, REPAIR_LAST_FAILURE)) {
         result = replacing_result(context, &state, result, purpose);
     }

@@ -35,6 +35,7 @@
 enum ocf_exit last_failure_correct(const struct ocf_context *context, enum ocf_exit result);
 
 /* Does the same, but leaves a replacement to a later monitor if `must_wait` returns true. */
-enum ocf_exit last_failure_correct_unless(const struct ocf_context *context, enum ocf_exit result, bool (*must_wait)(const struct ocf_context *context));
+enum ocf_exit last_failure_correct_unless(const struct ocf_context *context, enum ocf_exit result,
+                                          bool (*must_wait)(const struct ocf_context *context));
 
 #endif

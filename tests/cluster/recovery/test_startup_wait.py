@@ -257,7 +257,9 @@ def test_the_last_primary_returns_with_newer_data_in_memory(unfenced, primary):
     for name in replicas:
         unfenced.node(name).power_on()
     seconds_left(unfenced, replicas[0])
-    unfenced.node(replicas[0]).run("redis-ha prepare-reload redis; pcs resource update redis startup_wait=5", timeout=90)
+    unfenced.node(replicas[0]).run(
+        "redis-ha prepare-reload redis; pcs resource update redis startup_wait=5", timeout=90
+    )
     unfenced.wait(lambda: unfenced.via_vip("SET", "resumed", "yes") == "OK", 90, "the majority has resumed")
     assert unfenced.redis(primary, "GET", "late") == "not saved"
     unfenced.lab.heal()

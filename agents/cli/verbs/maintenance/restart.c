@@ -338,8 +338,9 @@ static bool verify_dispensable(struct restart *run, const char *name)
                  "without %s, too few replicas would confirm writes. Bring the other servers back "
                  "first, or turn synchronous mode off:\n%s",
                  name,
-                 for_default_tool(text_format(RELOAD_WITH_PCS("%s", "synchronous", "false"), id, id),
-                                  text_format(RELOAD_WITH_CRMSH("%s", "synchronous", "false"), id, id))));
+                 for_default_tool(
+                     text_format(RELOAD_WITH_PCS("%s", "synchronous", "false"), id, id),
+                     text_format(RELOAD_WITH_CRMSH("%s", "synchronous", "false"), id, id))));
 }
 
 /*

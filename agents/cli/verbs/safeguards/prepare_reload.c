@@ -17,14 +17,16 @@
 
 constexpr int WAIT_MS = 60000;
 constexpr int POLL_MS = 500;
-#define PRIMITIVE "//primitive[@provider='redis-ha'][@type!='vrrp'][ancestor-or-self::*[@id='%s']]/@id"
+#define PRIMITIVE                                                                                  \
+    "//primitive[@provider='redis-ha'][@type!='vrrp'][ancestor-or-self::*[@id='%s']]/@id"
 
 static const char *failure_text(int rc)
 {
     return text_format("%s", *tool_failure() ? tool_failure() : strerror(-rc));
 }
 
-static const char *request_on_node(const char *resource, const char *node, const char *attribute, const char *call)
+static const char *request_on_node(const char *resource, const char *node, const char *attribute,
+                                   const char *call)
 {
     bool is_managed;
     int rc = cib_is_managed(node, resource, deadline_in(CLI_PACEMAKER_MS), &is_managed);
@@ -79,7 +81,8 @@ int cli_prepare_reload(const struct cli_args *args)
     int rc = 0;
 
     if (!id)
-        return cli_refuse("name the resource that is to be changed: redis-ha prepare-reload RESOURCE");
+        return cli_refuse(
+            "name the resource that is to be changed: redis-ha prepare-reload RESOURCE");
     if (geteuid() != 0)
         return cli_refuse("run this command as root.");
     if (!strchr(id, '\''))

@@ -152,7 +152,8 @@ static int64_t sample_busy_time(struct poller *poller, int64_t now, bool awaits_
         poller->busy_ms = 0;
         poller->cpu_ns = cpu_ns;
     }
-    if ((awaits_memory && protocol_is_primary(poller->watch->protocol)) || proc_is_busy(&local->process, poller->cpu_ns, elapsed_ms))
+    if ((awaits_memory && protocol_is_primary(poller->watch->protocol)) ||
+        proc_is_busy(&local->process, poller->cpu_ns, elapsed_ms))
         poller->busy_ms += elapsed_ms;
     poller->cpu_sampled_ms = now;
     poller->cpu_ns = cpu_ns;
