@@ -160,12 +160,11 @@ enum finding_id finding_parse_reason(const char *reason, struct strlist *args, c
 bool finding_reason_is(const char *reason, enum finding_id id);
 
 /*
- * These commands change a reloadable parameter of one of our resources, without a restart. The
- * arguments are string literals, and `id` appears twice.
+ * This command changes a reloadable parameter of one of our resources, without a restart. The
+ * arguments are string literals, and `id` appears twice. docs/dev/pacemaker.md says why it is not
+ * pcs.
  */
-#define RELOAD_WITH_PCS(id, name, value)                                                           \
-    "redis-ha prepare-reload " id "; pcs resource update " id " " name "=" value
-#define RELOAD_WITH_CRMSH(id, name, value)                                                         \
-    "redis-ha prepare-reload " id "; crm resource param " id " set " name " " value
+#define RELOAD_COMMAND(id, name, value)                                                            \
+    "redis-ha prepare-reload " id "; crm_resource -r " id " -p " name " -v " value
 
 #endif

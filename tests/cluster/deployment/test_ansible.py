@@ -178,7 +178,7 @@ def test_an_option_is_added_without_a_restart_and_then_the_durable_profile(playb
     assert playbook.on_all(f"{ADMIN_CLI} CONFIG GET appendfsync") == ["appendfsync\nalways\n"] * 3
     assert playbook.redis("GET greeting") == "hello"
 
-    assert playbook.run(failure="pcs resource update redis synchronous=false", redis_ha_profile="fast") == 0
+    assert playbook.run(failure="crm_resource -r redis -p synchronous -v false", redis_ha_profile="fast") == 0
 
 
 def test_other_resources_of_an_existing_cluster_are_untouched(playbook):

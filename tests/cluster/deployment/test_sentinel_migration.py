@@ -260,7 +260,8 @@ def verify_migration_and_rollback(site):
 def verify_adopted_services_are_managed(site):
     """The resource's parameters apply to Sentinel, and the agents restart what systemd had started."""
     identity, old = site.sentinel_command("n1", "SENTINEL", "MYID"), site.wait_healthy()
-    site.node("n1").run(inline_command(GUIDE, "pcs resource update sentinel down_after=1000"))
+    site.node("n1").run("redis-ha prepare-reload sentinel", timeout=90)
+    site.node("n1").run(inline_command(GUIDE, "crm_resource -r sentinel -p down_after -v 1000"))
     site.wait(
         lambda: {site.sentinel_master(name)["down-after-milliseconds"] for name in PRIORITIES} == {"1000"},
         30,

@@ -445,10 +445,24 @@ class Cluster:
     # Administration
 
     def pcs(self, *args, timeout=90.0):
-        """Runs pcs on the first running node, and returns its output. Like the guides, it prepares a reload."""
-        if args[:2] == ("resource", "update") and "=" in args[3]:
-            self.prepare_reload(args[2])
-        return self.lab.nodes_on()[0].output(["pcs", *args], timeout=timeout)
+        """Runs pcs on the first running node, and returns its output.
+
+        After a cleanup, a parameter is changed as by the script of setup, so that it is only reloaded.
+        """
+        first = self.lab.nodes_on()[0]
+        if args[:2] != ("resource", "update") or "=" not in args[3] or not self._has_probes(args[2]):
+            return first.output(["pcs", *args], timeout=timeout)
+        first.run(["redis-ha", "prepare-reload", args[2]], check=False, timeout=90)
+        first.run("pcs cluster cib /tmp/changed.xml && cp /tmp/changed.xml /tmp/before.xml")
+        output = first.output(["pcs", "-f", "/tmp/changed.xml", *(arg for arg in args if arg != "--wait")])
+        first.run("pcs cluster cib-push /tmp/changed.xml diff-against=/tmp/before.xml", timeout=timeout)
+        if "--wait" in args:
+            self.settle()
+        return output
+
+    def _has_probes(self, resource):
+        query = ["cibadmin", "--query", "--xpath", PROBES.format(resource)]
+        return self.lab.nodes_on()[0].run(query, check=False).returncode == 0
 
     def set_property(self, name, value):
         """Sets a cluster property without pcs, which needs a second to start."""
@@ -465,15 +479,6 @@ class Cluster:
         first.run(["crm_resource", "--cleanup"])
         self.wait(lambda: self.failures(expected=expected) == [], 60, "crm_mon lists no failures")
         self.settle()
-
-    def prepare_reload(self, resource):
-        """Makes the next change of a parameter cause a reload and no restart. That fails in maintenance mode.
-
-        Until that change, failures() may list a "[no-fault]" result.
-        """
-        first = self.lab.nodes_on()[0]
-        if first.run(["cibadmin", "--query", "--xpath", PROBES.format(resource)], check=False).returncode == 0:
-            first.run(["redis-ha", "prepare-reload", resource], check=False, timeout=90)
 
     @contextmanager
     def maintenance(self):
@@ -532,7 +537,10 @@ class Cluster:
         """
         names = nodes or [node.name for node in self.fronts()]
         [reload] = commands("docs/how-to/haproxy.md", "Reload the configuration")
-        self.lab.node("n1").run(reload.replace("=2", f"={token}"), timeout=120)
+        change = (
+            reload.replace("-v 2", f"-v {token}") if token else reload.replace(" -p ", " -d ").removesuffix(" -v 2")
+        )
+        self.lab.node("n1").run(change, timeout=120)
         self.wait(
             lambda: all(f"token={token}" in self.node(name).read(RELOADED).split() for name in names),
             90,

@@ -231,8 +231,7 @@ def test_redis_stays_stopped_if_ssh_loses_its_connection(tutorial, tool):
 
 def set_down_after(tutorial, milliseconds):
     """This may move the primary, so a test calls it before prepare()."""
-    tutorial.prepare_reload("redis")
-    tutorial.shell("n1", f"pcs resource update redis down_after={milliseconds} && crm_resource --wait")
+    tutorial.pcs("resource", "update", "redis", f"down_after={milliseconds}", "--wait")
 
 
 def test_the_only_copy_is_not_stopped_while_the_primary_hangs(tutorial):

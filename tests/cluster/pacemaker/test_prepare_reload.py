@@ -9,7 +9,7 @@ from documents import commands
 
 PROBES = "//lrm_rsc_op[contains(@id, '_last_failure_0')][@interval=0]"
 MONITORS = "//lrm_rsc_op[starts-with(@id, 'redis_monitor_')][@op-status!=-1]"
-CHANGES = (("redis", "synchronous=true"), ("sentinel", "down_after=1500"), ("haproxy", "reload_token=2"))
+CHANGES = (("redis", "synchronous -v true"), ("sentinel", "down_after -v 1500"), ("haproxy", "reload_token -v 2"))
 
 
 def count(node, entries):
@@ -45,7 +45,7 @@ def test_changed_parameters_are_only_reloaded(cluster):
     before = lasting_state(cluster)
 
     for resource, assignment in CHANGES:
-        node.run(reload.replace("haproxy", resource).replace("reload_token=2", assignment), timeout=120)
+        node.run(reload.replace("haproxy", resource).replace("reload_token -v 2", assignment), timeout=120)
         cluster.settle()
 
     cluster.wait(lambda: values_in_effect(cluster) == ({"1500"}, {"2"}), 60, "the new values are in effect")
@@ -53,6 +53,7 @@ def test_changed_parameters_are_only_reloaded(cluster):
     assert cluster.wait_healthy() == primary
     assert lasting_state(cluster) == before
     assert cluster.failures(deep_monitors=True) == []
+    assert count(node, "//lrm_resource[@provider='redis-ha'][@type!='vrrp']/*[@op-restart-digest]") == 9
     assert "prepare-reload" not in node.output("cibadmin --query --scope nodes")
 
 
@@ -79,3 +80,13 @@ def test_a_resource_that_cannot_be_prepared_is_named(cluster):
         refusal = node.run("redis-ha prepare-reload haproxy-clone", check=False)
     assert refusal.returncode == 1 and "haproxy is in maintenance" in refusal.stderr
     assert "prepare-reload" not in node.output("cibadmin --query --scope nodes")
+
+
+def test_a_patch_is_reloaded_too(cluster):
+    """This is how the script of setup and the other tests change a parameter."""
+    refresh(cluster, ["sentinel"])
+    before = lasting_state(cluster)
+    cluster.pcs("resource", "update", "sentinel", "down_after=1700", "--wait")
+    cluster.wait(lambda: values_in_effect(cluster)[0] == {"1700"}, 60, "the new value is in effect")
+    assert (lasting_state(cluster), cluster.failures()) == (before, [])
+    cluster.pcs("resource", "update", "sentinel", "down_after=")

@@ -40,7 +40,7 @@ def primary(cluster):
 
 def set_wait(cluster, seconds):
     (command,) = documents.commands("docs/concepts/rpo-rto.md", "If a node does not return")
-    cluster.lab.nodes_on()[0].run(command.replace("=300", f"={seconds}"))
+    cluster.lab.nodes_on()[0].run(command.replace("-v 300", f"-v {seconds}"), timeout=90)
 
 
 def restart_without(lab, *absent):
@@ -258,7 +258,7 @@ def test_the_last_primary_returns_with_newer_data_in_memory(unfenced, primary):
         unfenced.node(name).power_on()
     seconds_left(unfenced, replicas[0])
     unfenced.node(replicas[0]).run(
-        "redis-ha prepare-reload redis; pcs resource update redis startup_wait=5", timeout=90
+        "redis-ha prepare-reload redis; crm_resource -r redis -p startup_wait -v 5", timeout=90
     )
     unfenced.wait(lambda: unfenced.via_vip("SET", "resumed", "yes") == "OK", 90, "the majority has resumed")
     assert unfenced.redis(primary, "GET", "late") == "not saved"

@@ -57,7 +57,7 @@ def test_health_check_fails_on_every_haproxy(cluster):
                 f"HAProxy on {name} has marked the primary DOWN.",
                 "'role:primary'",
                 "Correct the health check",
-                "reload_token=",
+                "-p reload_token",
             )
         assert "[haproxy-check-failed]" in output_of(cluster, "n1", "redis-ha check")
 

@@ -15,7 +15,8 @@ from documents import commands, sample_output
 
 GUIDE = "docs/how-to/synchronous.md"
 (TURN_ON,) = commands(GUIDE, "Turn it on in a running cluster")
-TURN_OFF = {"pcs": commands(GUIDE, "With pcs"), "crmsh": commands(GUIDE, "With crmsh")}
+[TURN_OFF] = commands(GUIDE, "Turn it off")
+TOOLS = ("pcs", "crmsh")
 GATE_PORT = 16379
 
 
@@ -100,11 +101,10 @@ def test_check_names_only_the_clients_that_bypass_the_gate(gated):
             assert ": 2, from" in text and primary.address in text and replica.address in text
 
 
-@pytest.mark.parametrize("tool", TURN_OFF)
+@pytest.mark.parametrize("tool", TOOLS)
 def test_it_is_turned_off_and_on_without_a_restart(gated, tool):
     run_ids = [gated.run_id(name) for name in gated.names]
-    for command in TURN_OFF[tool]:
-        gated.node("n1").run(command)
+    gated.node("n1").run(TURN_OFF, timeout=90)
     wait_mode(gated, "off")
     extend_setup(gated.lab, TURN_ON if tool == "pcs" else TURN_ON.replace(">redis.sh", "--crmsh >redis.crm"))
     wait_mode(gated, "on")
@@ -145,14 +145,14 @@ def test_without_replicas_the_status_is_down_and_its_command_resumes_writes(gate
             (finding["id"], "node-standby"),
             ("sentinel-degraded", "node-standby"),
         ]
-        assert {tool: remedy_commands(finding, "Alternative", tool) for tool in TURN_OFF} == TURN_OFF
-        gated.node(primary).run(*TURN_OFF["pcs"])
+        assert [remedy_commands(finding, "Alternative", tool) for tool in TOOLS] == [[TURN_OFF]] * 2
+        gated.node(primary).run(TURN_OFF, timeout=90)
         assert gated.via_vip_retrying("SET", "resumed", "1") == "OK"
 
 
 def test_an_occupied_gate_port_is_refused_and_reported(gated):
     primary = gated.node(gated.promoted())
-    primary.run(*TURN_OFF["pcs"])
+    primary.run(TURN_OFF, timeout=90)
     gated.wait(lambda: not gated.processes(primary.name, "redis-gate"), 60, "the gate has stopped")
     with in_background(primary, f"redis-server --port {GATE_PORT} --save '' --dir /tmp"):
         gated.wait(
@@ -205,7 +205,7 @@ def test_restart_keeps_the_last_confirming_replica(gated):
         wait_finding(gated, primary, "node-offline", on=absent)
         for name in (last, primary):
             refusal = gated.node(primary).run(["redis-ha", "restart", name], check=False, timeout=120)
-            assert refusal.returncode == 1 and TURN_OFF["pcs"][0] in refusal.stderr
+            assert refusal.returncode == 1 and TURN_OFF in refusal.stderr
     assert (gated.run_id(last), gated.promoted()) == (run_id, primary)
     gated.node(primary).run("pcs property set stonith-action=")
     gated.lab.wait_online()

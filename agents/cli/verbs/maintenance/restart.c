@@ -334,13 +334,11 @@ static bool verify_dispensable(struct restart *run, const char *name)
     if (cli_wait(report, GATE_MS, name, is_dispensable))
         return true;
     return fail(
-        run, text_format(
-                 "without %s, too few replicas would confirm writes. Bring the other servers back "
-                 "first, or turn synchronous mode off:\n%s",
-                 name,
-                 for_default_tool(
-                     text_format(RELOAD_WITH_PCS("%s", "synchronous", "false"), id, id),
-                     text_format(RELOAD_WITH_CRMSH("%s", "synchronous", "false"), id, id))));
+        run,
+        text_format(
+            "without %s, too few replicas would confirm writes. Bring the other servers back "
+            "first, or turn synchronous mode off:\n" RELOAD_COMMAND("%s", "synchronous", "false"),
+            name, id, id));
 }
 
 /*

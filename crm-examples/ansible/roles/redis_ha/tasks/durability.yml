@@ -26,6 +26,6 @@
           redis_ha_profile and redis_ha_settings would remove {{ lost | join(' and ') }}, without which
           a durable cluster accepts no writes. Nothing was changed. To give up durability, run
           `redis-ha prepare-reload {{ redis_ha_resource }};
-          pcs resource update {{ redis_ha_resource }} synchronous=false` on a node, and then the
+          crm_resource -r {{ redis_ha_resource }} -p synchronous -v false` on a node, and then the
           playbook again.
       when: (redis_ha_copies.stdout | default('{}', true) | from_json).get('copies') != 'memory'
