@@ -547,10 +547,10 @@ const struct verb verb_table[] = {
         .needs_ring = true,
         .summary = "Keep a changed parameter from causing a restart",
         .description =
-            "Run this before you use crm_resource to change a reloadable parameter of a Redis, "
-            "Sentinel or HAProxy "
-            "resource. After a cleanup or a refresh, Pacemaker would restart that resource instead "
-            "of reloading it, which closes connections or moves the primary.\n"
+            "Run this before you change a reloadable parameter of a Redis, Sentinel or HAProxy "
+            "resource, and make that change with `crm_resource`. After a cleanup or a refresh, "
+            "Pacemaker would restart the resource instead of reloading it, which closes "
+            "connections or moves the primary.\n"
             "Where it is necessary, the monitor returns one degraded result, which `crm_mon` lists "
             "as `[no-fault]` until the parameter changes. This takes a few seconds, and requires "
             "root.",
