@@ -104,13 +104,24 @@ def test_another_server_moves_in_from_this_one(cluster, old, pytestconfig, repor
 
 
 @pytest.mark.profiles("durable")
+def refresh(cluster):
+    """After this, a change of `upstream` needs a prepared reload, which a declined command must not request."""
+    cluster.settle()
+    cluster.node("n1").run("crm_resource --refresh --resource redis-clone")
+    cluster.settle()
+
+
 def test_replaced_data_is_shown_confirmed_and_restorable(cluster, old):
     command = f"redis-ha follow {old.address} --auth-file {AUTH_FILE}"
+    refresh(cluster)
     assert "Upstream: 100 keys" in run(cluster, command, "follow\nno", code=1)
+    assert cluster.failures() == []
     assert cluster.via_vip("SET", "last", "write") == "OK"
     path = re.search(r"saved to (\S+) on n1", run(cluster, command, "follow\nfollow"))[1]
     wait_value(cluster, "origin", "upstream")
+    refresh(cluster)
     run(cluster, "redis-ha take-over", "no", code=1)
+    assert not any("[no-fault]" in reason for *_, reason in cluster.failures())
     assert old.call("SET", "still", "writable")
     run(cluster, TAKE_OVER)
     run(cluster, f"redis-ha restore {path}", "restore")
