@@ -13,11 +13,6 @@
 
 /* ---- Reading ---- */
 
-static int compare_strings(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 /* Sorts items that consist of a name, a separator and a value, and keeps one for each name. */
 static void sort(struct strlist *list, const char *separator)
 {
@@ -25,7 +20,7 @@ static void sort(struct strlist *list, const char *separator)
 
     if (!list->count)
         return;
-    qsort(list->item, list->count, sizeof(*list->item), compare_strings);
+    strlist_sort(list);
     for (size_t i = 1; i < list->count; i++) {
         char *item = steal_pointer(&list->item[i]);
 
