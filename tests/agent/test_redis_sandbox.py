@@ -40,7 +40,8 @@ static int run_from_memory(const char *path, char **argv)
     int copy = memfd_create("program", 0);
 
     sendfile(copy, open(path, O_RDONLY), NULL, 1 << 24);
-    return fexecve(copy, argv, environ);
+    /* Valkey loads a module with RTLD_DEEPBIND, where environ may be NULL. fexecve() rejects that. */
+    return fexecve(copy, argv, (char *[]){NULL});
 }
 
 static int act(const char *action, char *argument)
