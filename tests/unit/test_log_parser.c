@@ -82,6 +82,38 @@ static void rejected_login_counts_until_a_sync_begins(void **state)
     assert_null(redis_log_link_error(accepted));
 }
 
+static void cause_of_a_failed_download_by_valkey_is_found(void **state)
+{
+    static const char *const cases[][3] = {
+        {"#Replica bio thread: Write error or short write writing to the DB dump file needed for "
+         "PRIMARY <-> REPLICA synchronization: No space left on device",
+         "#Replica bio thread: Error downloading RDB", "No space left on device"},
+        {"#Replica bio thread: Error writing the received RDB to the DB dump file needed for "
+         "PRIMARY <-> REPLICA synchronization",
+         "#Replica bio thread: Error downloading RDB", "Error writing the received RDB"},
+        {"#Timeout receiving bulk data from PRIMARY...",
+         "#Replica bio thread: Main thread asked to abort the save while Bio thread is reading the "
+         "sync payload",
+         "Timeout receiving bulk data"},
+    };
+
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        cleanup_free char *log = LOG(0, cases[i][0], cases[i][1]);
+        cleanup_free char *error = redis_log_link_error(log);
+
+        assert_true(str_starts(error, cases[i][2]));
+    }
+}
+
+/* This is the wording after Valkey 9.2. */
+static void truncated_earlier_part_of_an_aof_is_damage(void **state)
+{
+    cleanup_free char *damage = redis_log_describe_damage(
+        "AOF file a.1.incr.aof ends unexpectedly, but it isn't the last AOF file");
+
+    assert_non_null(damage);
+}
+
 static bool reports_overflow(size_t style, const char *flags, time_t age_s)
 {
     cleanup_free char *entry = xasprintf(
@@ -154,6 +186,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(link_error_is_found),
         cmocka_unit_test(rejected_login_counts_until_a_sync_begins),
+        cmocka_unit_test(cause_of_a_failed_download_by_valkey_is_found),
+        cmocka_unit_test(truncated_earlier_part_of_an_aof_is_damage),
         cmocka_unit_test(replica_is_recognized_among_other_flags),
         cmocka_unit_test(overflow_counts_only_while_it_is_recent),
         cmocka_unit_test(only_an_error_is_a_reason),

@@ -22,7 +22,8 @@
 #define RDB_ERROR  "Internal error in RDB reading " /* The server then runs its checker. */
 #define ASSERTION  "==> "
 #define NOT_LOADED " failed to load: "
-constexpr int RECENT_S = 70; /* A replica retries a full sync every 30 seconds. */
+#define DOWNLOADER "Replica bio thread: " /* This receives a full sync in Valkey 9. */
+constexpr int RECENT_S = 70;              /* A replica retries a full sync every 30 seconds. */
 constexpr int TAIL_BYTES = 16384;
 constexpr int BUFFER_LIMIT_MIN_MB = 64;
 constexpr int MESSAGE_MAX = 90; /* Pacemaker keeps only 128 characters of an exit reason. */
@@ -161,7 +162,8 @@ static char *extract_acl_error(char *text)
 static bool is_replication_error(const char *text)
 {
     /* "Connection with master lost." gives no cause, and Valkey's summaries follow the cause. */
-    if (ends_with(text, " lost.") || str_starts(text, "Replica bio thread: Error "))
+    if (ends_with(text, " lost.") || ends_with(text, " sync metadata") ||
+        ends_with(text, " sync payload"))
         return false;
     return strcasestr(text, "master") || strcasestr(text, "primary") || strcasestr(text, "sync");
 }
@@ -198,6 +200,8 @@ char *redis_log_link_error(char *log)
         bool is_warning = entry.level == REDIS_LOG_ERROR;
         const char *text = entry.message;
 
+        if (str_starts(text, DOWNLOADER))
+            text += strlen(DOWNLOADER);
         if (str_starts(text, QUOTATION))
             continue;
         if (strstr(text, "onnecting to ")) {
@@ -307,6 +311,7 @@ char *redis_log_describe_damage(const char *cause)
                                            "RDB stream envelope",
                                            REDIS_LOG_AOF_COMMAND_ERROR,
                                            "the truncated file is not the last file",
+                                           "isn't the last AOF file",
                                            "found in RDB file",
                                            "redis-check-aof",
                                            "valkey-check-aof",
