@@ -180,7 +180,8 @@ static void probe(const char *epoch, const char *hello_age_ms)
 
 static void another_epoch_or_a_discarded_hello_means_out_of_sync(void **state)
 {
-    static const char *const failures[][2] = {{"3", "0"}, {"9", "0"}, {"7", "600000"}};
+    static const char *const failures[][2] = {
+        {"3", "0"}, {"9", "0"}, {"7", "600000"}, {"7", "never"}, {"7", nullptr}};
 
     deliver("redis-ha-sentinel 1 sentinel 192.0.2.12 26379 " KEY " " KEY);
     feed.peers[0].since_ms -= PEER_READY_MS;

@@ -194,7 +194,7 @@ struct sentinel_entry {
     bool is_sdown, is_odown;
     uint64_t epoch;       /* The field config-epoch. */
     int other_sentinels;  /* The field num-other-sentinels. */
-    int64_t hello_age_ms; /* The field last-hello-message, which only a Sentinel has. */
+    int64_t hello_age_ms; /* A Sentinel's last-hello-message, or INT64_MAX if unknown. */
     char run_id[41];
 };
 /*

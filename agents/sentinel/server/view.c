@@ -32,7 +32,7 @@ static void read_field(struct sentinel_entry *entry, const char *field, const ch
         entry->epoch = (uint64_t)number;
     else if (str_eq(field, "num-other-sentinels") && number < INT_MAX)
         entry->other_sentinels = (int)number;
-    else if (str_eq(field, "last-hello-message"))
+    else if (str_eq(field, "last-hello-message") && is_number)
         entry->hello_age_ms = number;
     else if (str_eq(field, "runid"))
         snprintf(entry->run_id, sizeof(entry->run_id), "%s", value);
@@ -53,7 +53,7 @@ size_t sentinel_entries_read(const struct strlist *reply, struct sentinel_entry 
         if (str_eq(field, "name")) {
             if (count == max)
                 break;
-            entries[count] = (struct sentinel_entry){.port = 0};
+            entries[count] = (struct sentinel_entry){.hello_age_ms = INT64_MAX};
             snprintf(entries[count++].name, sizeof(entries->name), "%s", value ? value : "");
         } else if (count && field && value) {
             read_field(&entries[count - 1], field, value);
