@@ -76,6 +76,12 @@ void redis_tls_peer_fingerprint(const struct redis_tls *tls,
 
 /* ---- Client settings derived from redis.conf ---- */
 
+/* The TLS settings that have a path, which may be relative to the server's directory. */
+#define REDIS_TLS_PATH_SETTINGS                                                                    \
+    "tls-cert-file", "tls-key-file", "tls-client-cert-file", "tls-client-key-file",                \
+        "tls-alt-cert-file", "tls-alt-key-file", "tls-ca-cert-file", "tls-ca-cert-dir",            \
+        "tls-dh-params-file"
+
 /*
  * Determines the TLS files for a client of the server that `conf` describes. By default these are
  * the files that the server itself uses as a client, for example for replication. With

@@ -4,6 +4,7 @@ settings from redis.conf."""
 
 import os
 import socket
+import subprocess
 
 import pytest
 
@@ -11,7 +12,8 @@ import ocf
 from certificates import Authority, context
 from haproxy_kit import echoes
 from observer.resp import Connection
-from sentinel_kit import responds, simulate_redis
+from redis_kit import each_server, knows
+from sentinel_kit import Sentinel, responds, simulate_redis
 
 
 @pytest.fixture
@@ -213,6 +215,28 @@ def test_sentinel_uses_tls_if_redis_does(encrypted, sentinel, redis_id):
         assert sentinel.primary_port() == encrypted.port
         sentinel.agent.must("stop")
         sentinel.agent.must("start")
+
+
+@each_server
+def test_sentinel_gets_the_tls_settings_of_newer_servers(redis, agent, port, authority, redis_id, binary):
+    crt, key = authority.file.with_name("alt.crt"), authority.file.with_name("alt.key")
+    request = f"req -x509 -newkey ed25519 -nodes -subj /CN=alt -out {crt} -keyout {key}"
+    subprocess.run(["openssl", *request.split()], check=True, capture_output=True)
+    key.chmod(0o644)
+    newer = {
+        "tls-alt-cert-file": str(crt),
+        "tls-alt-key-file": str(key),
+        "tls-groups": "X25519:P-256",
+        "tls-expected-peer-name": "server",
+    }
+    settings = [f"{name} {value}" for name, value in newer.items() if knows(binary, name)]
+    number = port()
+    one = redis(*lines(authority, number), *settings, at=number, binary=binary)
+    one.must("start")
+    copy_state_files(one, redis_id)
+    sentinel = Sentinel(agent, port, redis=redis_id, binary=binary.replace("-server", "-sentinel"))
+    sentinel.agent.must("start")
+    assert set(settings) <= set(sentinel.file.read_text().replace('"', "").splitlines())
 
 
 def test_sentinel_started_before_redis_switches_to_tls(encrypted, sentinel, redis_id):

@@ -12,6 +12,7 @@
 #include "lib/base/file.h"
 #include "lib/ha/resource/address.h"
 #include "lib/redis/conf_text.h"
+#include "lib/redis/tls.h"
 #include <errno.h>
 #include <string.h>
 #include <strings.h>
@@ -125,12 +126,14 @@ static void write_directive(const char *key, const char *value, FILE *out)
 /* Copies the TLS settings that Sentinel needs as a server and as a client from redis.conf. */
 static void write_tls(const struct redis_conf *conf, FILE *out)
 {
-    static const char *const paths[] = {
-        "tls-cert-file",    "tls-key-file",    "tls-client-cert-file", "tls-client-key-file",
-        "tls-ca-cert-file", "tls-ca-cert-dir", "tls-dh-params-file"};
+    static const char *const paths[] = {REDIS_TLS_PATH_SETTINGS};
     static const char *const options[] = {"tls-key-file-pass",
                                           "tls-client-key-file-pass",
+                                          "tls-alt-key-file-pass",
                                           "tls-auth-clients",
+                                          "tls-expected-peer-name",
+                                          "tls-groups",
+                                          "tls-groups-mode",
                                           "tls-protocols",
                                           "tls-ciphers",
                                           "tls-ciphersuites",

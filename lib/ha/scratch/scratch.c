@@ -11,6 +11,7 @@
 #include "lib/ha/text/progress.h"
 #include "lib/process/memory.h"
 #include "lib/process/run.h"
+#include "lib/redis/tls.h"
 #include <errno.h>
 #include <ftw.h>
 #include <signal.h>
@@ -96,10 +97,7 @@ static bool needs_tls(const struct redis_server *server)
 static void add_tls_options(const struct redis_server *server, const char *directory,
                             struct strlist *argv)
 {
-    /* These may be relative to the real directory. */
-    static const char *const paths[] = {
-        "tls-cert-file",    "tls-key-file",    "tls-client-cert-file", "tls-client-key-file",
-        "tls-ca-cert-file", "tls-ca-cert-dir", "tls-dh-params-file"};
+    static const char *const paths[] = {REDIS_TLS_PATH_SETTINGS};
 
     strlist_add_pair(argv, "--tls-replication", "yes");
     for (size_t i = 0; i < ARRAY_SIZE(paths); i++) {
