@@ -5,6 +5,7 @@ applied, and no password may be disclosed."""
 import pytest
 
 import ocf
+from redis_kit import REDIS, knows
 from sentinel_kit import ping_error, send_command, simulate_redis
 
 
@@ -103,6 +104,9 @@ def test_a_password_with_line_breaks_works_after_a_restart(sentinel, redis_port,
     send_command(primary, "CONFIG", "SET", "requirepass", " first\r\nsecond line\n")
     simulate_redis(redis_id, primary)
     sentinel.agent.params["auth_file"] = auth_file(directory, r'requirepass " first\r\nsecond line\n"')
+    if knows(REDIS, "control characters are not allowed"):  # Valkey has refused it since 9.1.1.
+        assert "control characters" in sentinel.agent.must("start", ocf.ERR_GENERIC).reason
+        return
     for _ in range(2):
         sentinel.agent.must("start")
         sentinel.agent.must("monitor", interval=5000)
