@@ -283,15 +283,21 @@ const char *redis_info_find_misread(const char *text)
         "aof_rewrite_in_progress", "aof_last_write_status", "rdb_bgsave_in_progress",
         "rdb_changes_since_last_save", "rdb_last_bgsave_status", "unexpected_error_replies",
         "master_replid", "master_replid2", "master_repl_offset", "second_repl_offset",
-        "repl_backlog_active", nullptr};
+        "repl_backlog_active", "repl_backlog_first_byte_offset", "repl_backlog_histlen",
+        "repl_backlog_size", "aof_rewrite_scheduled", "aof_last_bgrewrite_status",
+        "rdb_last_save_time", "maxmemory_policy", "mem_not_counted_for_evict", nullptr};
+    static const char *const with_aof[] = {
+        "aof_current_size", "aof_base_size", "aof_buffer_length", nullptr};
     static const char *const of_replicas[] = {
         "master_host", "master_port", "master_link_status", "master_sync_in_progress",
-        "slave_repl_offset", nullptr};
+        "slave_repl_offset", "master_last_io_seconds_ago", nullptr};
     // clang-format on
     const char *name = find_missing(text, of_all);
     struct redis_info info;
 
     parse_lines(text, &info, &name);
+    if (!name && info.aof_enabled)
+        name = find_missing(text, with_aof);
     return !name && info.role == REDIS_ROLE_REPLICA ? find_missing(text, of_replicas) : name;
 }
 

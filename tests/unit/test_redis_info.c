@@ -192,6 +192,33 @@ static void replica_has_no_data_after_a_failed_full_sync(void **state)
     server_kill(primary);
 }
 
+static void missing_size_or_position_is_named(void **state)
+{
+    static const char *const names[] = {"aof_current_size",
+                                        "aof_base_size",
+                                        "aof_buffer_length",
+                                        "aof_rewrite_scheduled",
+                                        "repl_backlog_first_byte_offset",
+                                        "master_last_io_seconds_ago"};
+    cleanup_free char *socket = scratch_path("redis.sock"), *problem = nullptr;
+    pid_t pid =
+        redis_spawn(socket, "--appendonly", "yes", "--replicaof", "127.0.0.1", "1", nullptr);
+    struct redis_endpoint endpoint = {.unix_path = socket};
+    cleanup_redis_client struct redis_client *client = nullptr;
+    cleanup_strlist struct strlist reply = {};
+
+    wait_for(info_of(socket).aof_enabled);
+    assert_int_equal(redis_client_open(&endpoint, test_deadline(), &client, &problem), 0);
+    assert_int_equal(redis_command_info(client, test_deadline(), &reply), 0);
+    server_kill(pid);
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+        cleanup_free char *text = xstrdup(reply.item[0]);
+
+        *strstr(text, names[i]) = '_';
+        assert_true(str_eq(redis_info_find_misread(text), names[i]));
+    }
+}
+
 static void loading_is_detected(void **state)
 {
     cleanup_free char *socket = scratch_path("redis.sock");
@@ -366,6 +393,7 @@ int main(void)
         cmocka_unit_test_setup(out_of_memory_is_detected, scratch_empty),
         cmocka_unit_test_setup(replication_is_parsed_on_both_sides, scratch_empty),
         cmocka_unit_test_setup(replica_has_no_data_after_a_failed_full_sync, scratch_empty),
+        cmocka_unit_test_setup(missing_size_or_position_is_named, scratch_empty),
         cmocka_unit_test_setup(loading_is_detected, scratch_empty),
         cmocka_unit_test_setup(sentinel_is_detected, scratch_empty),
         cmocka_unit_test(a_cache_with_keys_to_evict_is_not_out_of_memory),
