@@ -13,6 +13,8 @@
 
 /* A number beyond this is ignored, so that callers can add and subtract a few without overflow. */
 #define NUMBER_MAX (INT64_C(1) << 60)
+/* A primary that prepares a transfer sends one byte a second. An error reply has more than this. */
+constexpr int KEEPALIVE_BYTES_MAX = 20;
 
 enum field_type {
     FIELD_TEXT, /* A value that does not fit is ignored rather than truncated. */
@@ -62,6 +64,7 @@ static const struct field info_fields[] = {
     {"aof_last_rewrite_time_sec", FIELD_INT64, MEMBER(aof_last_duration_s)},
     {"total_forks", FIELD_INT64, MEMBER(forks)},
     {"evicted_keys", FIELD_INT64, MEMBER(evicted_keys)},
+    {"total_net_repl_input_bytes", FIELD_INT64, MEMBER(replication_input)},
     {"total_error_replies", FIELD_INT64, MEMBER(errors)},
     {"sync_full", FIELD_INT64, MEMBER(full_syncs)},
     {"rdb_changes_since_last_save", FIELD_INT64, MEMBER(changes)},
@@ -333,4 +336,20 @@ bool redis_info_has_no_data(const struct redis_info *info)
     bool was_primary = info->replica_offset >= 0 && info->replid2_offset > 0 && !info->has_backlog;
 
     return !info->keys && (has_no_stream || was_primary);
+}
+
+void redis_info_hide_rejected_sync(struct redis_sync_request *request, struct redis_info *info)
+{
+    bool is_pending = info->sync_in_progress && info->sync_bytes < 0;
+    bool is_accepted = info->link_up || (info->sync_in_progress && !is_pending);
+    int64_t received = info->replication_input - request->replication_input;
+
+    if (is_accepted)
+        request->was_rejected = false;
+    else if (is_pending && request->is_pending && received > KEEPALIVE_BYTES_MAX)
+        request->was_rejected = true;
+    request->is_pending = is_pending;
+    request->replication_input = info->replication_input;
+    if (request->was_rejected)
+        info->sync_in_progress = false;
 }

@@ -76,6 +76,7 @@ struct redis_info {
     int64_t forks;      /* total_forks; default -1, as before Redis 6.2. */
     int64_t full_syncs; /* sync_full */
     int64_t evicted_keys;
+    int64_t replication_input; /* total_net_repl_input_bytes, since Redis 7.0. */
     int64_t errors;            /* total_error_replies */
     int64_t unexpected_errors; /* unexpected_error_replies, such as those to the primary. */
     /* Replication */
@@ -134,5 +135,18 @@ int64_t redis_info_offset(const struct redis_info *info);
  * A primary clears replid2 when it creates a new backlog.
  */
 bool redis_info_has_no_data(const struct redis_info *info);
+
+/* What redis_info_hide_rejected_sync() remembers about a server. It is initially all zero. */
+struct redis_sync_request {
+    bool is_pending, was_rejected;
+    int64_t replication_input;
+};
+
+/*
+ * Clears sync_in_progress if the primary rejects the server's requests, as it does without a login.
+ * Valkey 9 shows each of them as a sync until it sends the next, a second later. Call this for
+ * every INFO, since it takes two to tell. The result holds until a transfer begins.
+ */
+void redis_info_hide_rejected_sync(struct redis_sync_request *request, struct redis_info *info);
 
 #endif

@@ -113,3 +113,4 @@ def test_a_replica_without_the_password_is_not_said_to_synchronize(pair, binary,
         client.call("CLIENT", "KILL", "TYPE", "replica")
     reason = until(lambda: two.agent("monitor", interval=10000).reason, "the link has been down for long enough")
     assert reason.startswith("[replica-auth-failed]")
+    assert two.status == "disconnected"

@@ -373,6 +373,31 @@ static void what_is_not_understood_is_named(void **state)
         assert_string_equal(redis_info_find_misread(cases[i][0]), cases[i][1]);
 }
 
+static bool is_syncing(struct redis_sync_request *request, int size, int input)
+{
+    cleanup_free char *text = xasprintf("master_sync_in_progress:1\nmaster_sync_total_bytes:%d\n"
+                                        "total_net_repl_input_bytes:%d\n",
+                                        size, input);
+    struct redis_info info;
+
+    assert_int_equal(redis_info_parse(text, &info), 0);
+    redis_info_hide_rejected_sync(request, &info);
+    return info.sync_in_progress;
+}
+
+static void rejected_request_is_no_sync(void **state)
+{
+    constexpr int error_bytes = sizeof("-NOAUTH Authentication required.");
+    struct redis_sync_request request = {};
+
+    assert_true(is_syncing(&request, -1, 5000));
+    assert_true(is_syncing(&request, -1, 5001));
+    assert_false(is_syncing(&request, -1, 5001 + error_bytes));
+    assert_false(is_syncing(&request, -1, 5001 + error_bytes));
+    assert_true(is_syncing(&request, 0, 6000));
+    assert_true(is_syncing(&request, -1, 7000));
+}
+
 static void parts_of_a_value_are_found_in_any_order(void **state)
 {
     struct redis_info info;
@@ -404,6 +429,7 @@ int main(void)
         cmocka_unit_test(invalid_values_are_ignored),
         cmocka_unit_test(replica_list_is_limited),
         cmocka_unit_test(what_is_not_understood_is_named),
+        cmocka_unit_test(rejected_request_is_no_sync),
         cmocka_unit_test(parts_of_a_value_are_found_in_any_order),
     };
 

@@ -5,6 +5,7 @@
  */
 #include "agents/redis/agent/redis.h"
 
+#include "lib/ha/redis_resource/running/log_parser.h"
 #include "lib/ha/redis_resource/settings/state_files.h"
 #include "lib/pacemaker/cib.h"
 
@@ -32,13 +33,23 @@ bool redis_has_link(const struct redis_server *server, const struct redis_info *
     return info->link_up && info->last_io_s <= period + PING_MARGIN_S;
 }
 
+/* Valkey 9 shows a request that was rejected as a sync in progress until it sends the next. */
+static bool is_login_rejected(const struct redis_server *server)
+{
+    cleanup_free char *log = redis_log_tail(server), *error = redis_log_link_error(log);
+
+    return redis_log_is_auth_error(error);
+}
+
 static const char *replica_status(const struct redis_server *server, const struct redis_info *info)
 {
     if (redis_has_link(server, info))
         return "replica";
     if (redis_is_detached(info))
         return "waiting";
-    return info->sync_in_progress ? "syncing" : "disconnected";
+    if (info->sync_in_progress && (info->sync_bytes >= 0 || !is_login_rejected(server)))
+        return "syncing";
+    return "disconnected";
 }
 
 static const char *status_of(const struct redis_server *server, const struct redis_view *view)

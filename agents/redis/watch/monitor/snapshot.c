@@ -40,6 +40,7 @@ struct snapshots {
     struct rejected_writes *rejected_writes;
     struct saves *saves;
     struct loop_timer *backlog_timer;
+    struct redis_sync_request sync_request;
     bool is_pending;      /* INFO has been sent, and its reply is outstanding. */
     bool is_in_handshake; /* The handshake with the primary lasts until a full sync begins. */
     bool saves_rdb;       /* The server writes an RDB file when it is stopped. */
@@ -376,6 +377,7 @@ static void on_info_reply(void *data, const struct redis_reply *reply)
     oom_monitor_on_info(watch->oom_monitor, &info);
     saves_on_info(snapshots->saves, &info, snapshots->saves_rdb, snapshots->data_dir);
     snapshots->loading_pid = info.loading || info.sync_in_progress ? watch->local.process.pid : 0;
+    redis_info_hide_rejected_sync(&snapshots->sync_request, &info);
     query_handshake(snapshots, &info);
     upstream_on_info(watch->upstream, &info);
     if (backlog_ensure(snapshots->backlog, &info)) {
