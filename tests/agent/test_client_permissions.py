@@ -84,7 +84,9 @@ def test_no_permitted_command_administers_the_server(server):
         others = [name for name in permitted if name not in about_data and not re.match(r"cluster|V|.*\|help$", name)]
         assert sorted(set(others) - set(REVIEWED)) == []
         # An AOF may be replayed with these permissions. MIGRATE can block the server until it is replaced.
-        assert set(admin.call("ACL", "CAT", "write")) - set(permitted) <= {"pfdebug", "cluster|flushslot", "migrate"}
+        # Redis 8.12 has internal writes, which COMMAND LIST omits and no client can send.
+        writes = set(admin.call("ACL", "CAT", "write")) & set(lines)
+        assert writes - set(permitted) <= {"pfdebug", "cluster|flushslot", "migrate"}
         assert "migrate" not in permitted
 
         before = state(admin)
