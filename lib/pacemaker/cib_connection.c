@@ -7,6 +7,7 @@
 
 #include "lib/base/str.h"
 #include <crm/cib.h>
+#include <crm/common/xml.h>
 #include <pthread.h>
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -16,6 +17,18 @@ static void disconnect(void)
 {
     connection->cmds->signoff(connection);
     cib_delete(steal_pointer(&connection));
+}
+
+/*
+ * Frees a reply, and returns a copy of it. Since 2.1.9, Pacemaker attaches private data to every
+ * element and attribute, which xmlFreeDoc() would leak.
+ */
+static xmlNode *to_plain_xml(xmlNode *reply)
+{
+    xmlDoc *copy = xmlCopyDoc(reply->doc, 1);
+
+    free_xml(reply);
+    return xmlDocGetRootElement(copy);
 }
 
 static xmlNode *query(const char *xpath, int options)
@@ -32,9 +45,10 @@ static xmlNode *query(const char *xpath, int options)
         }
     }
     (void)connection->cmds->query(connection, xpath, &root, cib_sync_call | options);
-    if (!root)
-        disconnect();
-    return root;
+    if (root)
+        return to_plain_xml(root);
+    disconnect();
+    return nullptr;
 }
 
 xmlNode *cib_connection_read(const char *xpath, bool with_children)

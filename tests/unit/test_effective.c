@@ -14,6 +14,9 @@
 // cmocka wants setjmp, stdarg and stddef before it
 #include <cmocka.h>
 
+#include <crm/crm.h>
+#include <malloc.h>
+
 #define SOON deadline_in(60000)
 
 /* clang-format off */
@@ -320,13 +323,37 @@ static void what_cannot_be_determined_is_unknown(void **unused)
     cleanup_cluster_status struct cluster_status *cluster = nullptr;
     cleanup_strlist struct strlist values = {};
 
-    write_cib(&(struct example){.agent = "template='missing'"});
+    /* Pacemaker ignores this resource. A missing template would crash the library of 3.0.3. */
+    write_cib(&(struct example){.agent = "class='lsb' type='redis'",
+                                .clone = META(PAIR("promotable", "true"))});
     assert_int_equal(cluster_status_query(SOON, &cluster), 0);
     assert_int_equal(pacemaker_stop_timeout_ms(cluster, "redis"), -1);
     assert_int_not_equal(effective_values("//primitive[", SOON, &values), 0);
     assert_int_equal(scratch_empty(nullptr), 0);
     assert_int_not_equal(effective_values("//primitive/@id", SOON, &values), 0);
     assert_non_null(strstr(tool_failure(), "the CIB cannot be read"));
+}
+
+static size_t heap_after_reads(int count)
+{
+    for (int i = 0; i < count; i++) {
+        xmlNode *root = cib_connection_read(nullptr, true);
+
+        assert_non_null(root);
+        xmlFreeDoc(root->doc);
+    }
+    return mallinfo2().uordblks;
+}
+
+/* redis-watch reads the CIB every second. With Pacemaker 3, each read could leak kilobytes. */
+static void reading_the_cib_leaks_nothing(void **unused)
+{
+    size_t before;
+
+    write_cib(&(struct example){});
+    crm_log_preinit(PACEMAKER_CLIENT, 0, nullptr); /* A CIB in a file needs the schemas. */
+    before = heap_after_reads(20);
+    assert_in_range(heap_after_reads(100), 0, before + 10000);
 }
 
 int main(void)
@@ -337,6 +364,7 @@ int main(void)
         cmocka_unit_test(an_ipv6_address_has_one_spelling),
         cmocka_unit_test(fencing_is_relied_on_only_where_it_is_certain),
         cmocka_unit_test(what_cannot_be_determined_is_unknown),
+        cmocka_unit_test(reading_the_cib_leaks_nothing),
     };
     struct CMUnitTest tests[ARRAY_SIZE(examples) + ARRAY_SIZE(others)];
 
