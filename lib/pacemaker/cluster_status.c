@@ -60,9 +60,15 @@ int cluster_status_query(struct deadline deadline, struct cluster_status **clust
         tool_set_failure(query.failure);
         return query.rc;
     }
-    if (cluster_status_parse(status, configuration, cluster) == 0)
+    if (cluster_status_parse(status, configuration, cluster))
+        return tool_reject_output(is_valid_status(status) ? effective_program() : "crm_mon");
+    if (cluster_status_has(*cluster, "/all/pacemaker-result/summary"))
         return 0;
-    return tool_reject_output(is_valid_status(status) ? effective_program() : "crm_mon");
+    /* crm_mon exits with 0 while Pacemaker starts or ends, and if it cannot read the CIB. */
+    cluster_status_free(cluster);
+    *cluster = nullptr;
+    tool_set_failure("crm_mon could not get the status of the cluster");
+    return -ENOTCONN;
 }
 
 /* Skips the XML declaration, which is allowed only at the start of a document. */
@@ -71,6 +77,14 @@ static const char *skip_declaration(const char *xml)
     const char *end = str_starts(xml, "<?xml") ? strstr(xml, "?>") : nullptr;
 
     return end ? end + 2 : xml;
+}
+
+/* Pacemaker ignores the case of a target-role, and crm_mon prints it as it was typed. */
+#define DISABLED_RESOURCES "//resource[translate(@target_role, 'STOPED', 'stoped')='stopped']"
+
+static void mark_disabled(xmlNode *resource, void *unused)
+{
+    element_set(resource, "target_role", "Stopped");
 }
 
 /* struct cluster_status is an opaque alias for the XML document. */
@@ -87,6 +101,7 @@ int cluster_status_parse(const char *status, const char *configuration,
         xmlFreeDoc(document);
         return -EBADMSG;
     }
+    xml_find(document, DISABLED_RESOURCES, mark_disabled, nullptr);
     *cluster = (struct cluster_status *)document;
     return 0;
 }

@@ -284,6 +284,19 @@ static void truncated_reason_ends_at_a_word(void **unused)
     assert_string_equal(node.redis_failure.reason, expected);
 }
 
+/* Since 3.0.2, Pacemaker keeps the whole reason. */
+static void longer_reason_is_cut_only_if_it_does_not_fit(void **unused)
+{
+    cleanup_free char *complete = xasprintf("%0115d permission denied", 0);
+    cleanup_free char *too_long = xasprintf("%0150d %0*d", 0, FACTS_TEXT_SIZE, 0);
+    cleanup_free char *expected = xasprintf("%0150d ...", 0);
+    struct facts_node node = read_n1("redis_monitor_1000", complete, "");
+
+    assert_string_equal(node.redis_failure.reason, complete);
+    node = read_n1("redis_monitor_1000", too_long, "");
+    assert_string_equal(node.redis_failure.reason, expected);
+}
+
 static void only_whole_ids_match(void **unused)
 {
     static const char *const foreign[] = {"redis_vip_monitor_10000", "redis_start_monitor_0",
@@ -370,6 +383,8 @@ static void a_fence_device_that_is_being_moved_is_not_stopped(void **unused)
     } cases[] = {
         {"<resource id='pdu' active='false' managed='true' failed='false'/>", "", "", false},
         {"<resource id='pdu' active='false' target_role='Stopped'/>", "", "", true},
+        {"<resource id='pdu' active='false' target_role='stopped'/>", "", "", true},
+        {"<resource id='pdu' active='false' target_role='started'/>", "", "", false},
         {"<resource id='pdu' active='false' managed='false'/>", "", "", true},
         {"<resource id='pdu' active='true' failed='true'/>", "", "", true},
         {"<resource id='pdu' active='false'/>", FAILED_PDU, "", true},
@@ -523,6 +538,7 @@ int main(void)
         cmocka_unit_test(a_recovered_crash_is_not_reported),
         cmocka_unit_test(only_whole_ids_match),
         cmocka_unit_test(truncated_reason_ends_at_a_word),
+        cmocka_unit_test(longer_reason_is_cut_only_if_it_does_not_fit),
         cmocka_unit_test(a_node_is_covered_as_pacemaker_would_decide),
         cmocka_unit_test(a_fence_device_that_is_being_moved_is_not_stopped),
         cmocka_unit_test(a_voter_does_not_hide_a_stopped_fence_device),

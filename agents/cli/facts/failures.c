@@ -10,7 +10,7 @@
 #include <string.h>
 #include <time.h>
 
-constexpr int EXIT_REASON_MAX = 128; /* Pacemaker keeps this many bytes. */
+constexpr int EXIT_REASON_MAX = 128; /* Pacemaker before 3.0.2 keeps this many bytes. */
 
 /* Takes a node and a resource. */
 #define HISTORY STATUS "/node_history/node[@name='%s']/resource_history[@id='%s']/operation_history"
@@ -219,11 +219,12 @@ static const char *monitor_reason(const struct failed_actions *actions, const ch
     return nullptr;
 }
 
-/* Ends a reason that Pacemaker has truncated at a word, and marks the omission. */
+/* Ends a reason that Pacemaker or our buffer has truncated at a word, and marks the omission. */
 static void mark_truncation(char *reason)
 {
-    char *space =
-        strlen(reason) < EXIT_REASON_MAX ? nullptr : memrchr(reason, ' ', EXIT_REASON_MAX - 3);
+    size_t length = strlen(reason);
+    bool is_truncated = length == EXIT_REASON_MAX || length == FACTS_TEXT_SIZE - 1;
+    char *space = is_truncated ? memrchr(reason, ' ', length - 3) : nullptr;
 
     if (space && !(*reason == '[' && strchr(reason, ']') > space))
         memcpy(space, " ...", sizeof(" ..."));
