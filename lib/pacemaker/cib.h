@@ -108,7 +108,8 @@ int64_t cib_change_stamp(void);
 
 /*
  * Sets a transient attribute of the local node, or deletes it if `value` is NULL. Returns -EINVAL
- * if the value contains "++" or "+=", which attrd treats as an increment.
+ * if the value contains "++" or "+=", which attrd treats as an increment. Since Pacemaker 3.0.1, a
+ * write without attrd takes 15 s, and returns -EREMOTEIO instead of -ENOTCONN.
  */
 [[nodiscard]] int attr_set(const char *name, const char *value, struct deadline deadline);
 /*

@@ -3,7 +3,10 @@
  * Tests node attributes without a cluster, using Pacemaker's real tools and scripts that imitate
  * the output of other releases. tests/cluster covers a running cluster.
  */
+#include "lib/ha/resource/state_file.h"
 #include "lib/pacemaker/cib.h"
+#include "lib/pacemaker/cluster_status.h"
+#include "lib/pacemaker/effective.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -58,12 +61,29 @@ static int use_system_tools(void **state)
 
 static void missing_cluster_is_reported(void **state)
 {
+    bool found;
+
     /* A private network namespace hides the sockets of any running cluster. */
     if (geteuid() != 0 || unshare(CLONE_NEWNET) || access("/usr/sbin/attrd_updater", X_OK))
         skip();
-    assert_int_equal(attr_set("rha-test", "1", test_deadline()), -ENOTCONN);
-    assert_int_equal(attr_set("rha-test", nullptr, test_deadline()), -ENOTCONN);
+    /* Since Pacemaker 3.0.1, a write is retried for 15 s, and then fails with a generic code. */
+    assert_int_not_equal(attr_set("rha-test", "1", deadline_in(CIB_QUERY_MS)), 0);
+    assert_int_not_equal(attr_set("rha-test", nullptr, deadline_in(CIB_QUERY_MS)), 0);
+    assert_int_equal(attr_is_anywhere("rha-test", "1", test_deadline(), &found), -ENOTCONN);
     assert_attribute(-ENOTCONN, nullptr);
+}
+
+static void retrying_tool_does_not_use_up_the_action(void **state)
+{
+    cleanup_free char *tool = scratch_path("attrd_updater");
+    const struct ocf_context context = {.action = "stop",
+                                        .in_cluster = true,
+                                        .run_dir = scratch_dir,
+                                        .deadline = deadline_in(10000)};
+
+    assert_int_equal(file_write_atomic(tool, "#!/bin/sh\nexec /bin/sleep 15\n", 0755), 0);
+    attribute_publish(&context, "x", nullptr);
+    assert_false(deadline_passed(context.deadline));
 }
 
 static void missing_tools_say_nothing_about_the_cluster(void **state)
@@ -241,6 +261,25 @@ static void fencer_is_read(void **state)
     assert_int_equal(count, 2);
 }
 
+/* crm_mon succeeds with this output while Pacemaker starts, or if it cannot read the CIB. */
+static void missing_status_is_not_an_empty_cluster(void **state)
+{
+    cleanup_free char *program = scratch_path(EFFECTIVE_PROGRAM);
+    cleanup_cluster_status struct cluster_status *cluster = nullptr;
+
+    effective_set_program(program);
+    install_fake_tool(EFFECTIVE_PROGRAM, "<configuration/>", 0);
+    install_fake_tool("crm_mon",
+                      "<pacemaker-result><pacemakerd state='starting_daemons'/>"
+                      "<status code='0' message='OK'/></pacemaker-result>",
+                      0);
+    assert_int_equal(cluster_status_query(test_deadline(), &cluster), -ENOTCONN);
+    assert_null(cluster);
+    assert_true(str_starts(tool_failure(), "crm_mon "));
+    install_fake_tool("crm_mon", "<pacemaker-result><summary/></pacemaker-result>", 0);
+    assert_int_equal(cluster_status_query(test_deadline(), &cluster), 0);
+}
+
 static void failure_is_distinguished_from_absence(void **state)
 {
     install_fake_tool("cibadmin", "", 4); /* Access is denied. */
@@ -258,6 +297,7 @@ int main(void)
     cmocka_unit_test_setup_teardown(test, use_fake_tools, use_system_tools)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(missing_cluster_is_reported, use_system_tools),
+        WITH_FAKE_TOOLS(retrying_tool_does_not_use_up_the_action),
         WITH_FAKE_TOOLS(missing_tools_say_nothing_about_the_cluster),
         WITH_FAKE_TOOLS(value_is_passed_as_one_argument),
         WITH_FAKE_TOOLS(dampening_is_set_with_the_value),
@@ -272,6 +312,7 @@ int main(void)
         WITH_FAKE_TOOLS(last_failure_is_its_reason_or_else_its_key),
         WITH_FAKE_TOOLS(warnings_may_surround_the_xml),
         WITH_FAKE_TOOLS(fencer_is_read),
+        WITH_FAKE_TOOLS(missing_status_is_not_an_empty_cluster),
         WITH_FAKE_TOOLS(failure_is_distinguished_from_absence),
     };
 

@@ -216,9 +216,16 @@ char *certificate_refusals(const char *redis_run_dir)
     return xasprintf("new certificates refused for %s: %s", names, reason);
 }
 
+/*
+ * Since Pacemaker 3.0.1, attrd_updater retries for 15 s while attrd is not running. A write gets
+ * only a share of the remaining time, so that a stop can still end its process afterwards.
+ */
 void attribute_publish(const struct ocf_context *context, const char *name, const char *value)
 {
-    attribute_publish_with(context, name, value, attr_set);
+    struct ocf_context limited = *context;
+
+    limited.deadline = deadline_in(deadline_left_ms(context->deadline) / 4);
+    attribute_publish_with(&limited, name, value, attr_set);
 }
 
 void attribute_publish_with(const struct ocf_context *context, const char *name, const char *value,
