@@ -19,6 +19,7 @@
 #include "lib/base/str.h"
 #include "lib/pacemaker/private.h"
 #include <crm/common/ipc.h>
+#include <crm/common/xml.h>
 #include <crm/crm.h>
 #include <errno.h>
 #include <libxml/parser.h>
@@ -223,7 +224,7 @@ static int send_request(const struct attr_manager *manager, const struct update 
         rc = -ETIMEDOUT;
     else if (rc > 0)
         rc = is_refusal(reply) ? -EIO : 0;
-    xmlFreeDoc(reply ? reply->doc : nullptr);
+    free_xml(reply); /* It has Pacemaker's private data. */
     xmlFreeDoc(request);
     return rc;
 }
