@@ -14,7 +14,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-constexpr int REQUEST_MS = 1000;
 constexpr int POLL_MS = 10;
 
 struct step {
@@ -186,7 +185,7 @@ static int execute(const struct step *step, const struct haproxy_server *server)
 
     if (!*changes && !step->to_disconnect.count)
         return 0;
-    rc = haproxy_request(server->socket, commands, deadline_in(REQUEST_MS), &reply);
+    rc = haproxy_request(server->socket, commands, deadline_in(HAPROXY_REQUEST_MS), &reply);
     if (rc)
         return rc;
     if (haproxy_worker_pid(reply) != server->worker)
@@ -225,8 +224,8 @@ static int read_and_step(struct first_checks *checks, const struct haproxy_serve
 {
     cleanup_haproxy_stat struct haproxy_stat stat = {};
     cleanup_free char *reply = nullptr;
-    int rc =
-        haproxy_request(server->socket, "show info;show stat", deadline_in(REQUEST_MS), &reply);
+    int rc = haproxy_request(server->socket, "show info;show stat", deadline_in(HAPROXY_REQUEST_MS),
+                             &reply);
 
     if (rc)
         return rc;

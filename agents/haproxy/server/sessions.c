@@ -13,7 +13,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-constexpr int REQUEST_MS = 1000;
 constexpr int NOTICE_MS = 100; /* HAProxy has this long to end the sessions that were reset. */
 constexpr int POLL_MS = 2;
 constexpr int COUNT_MAX = 1000000; /* No worker has more sessions to report. */
@@ -159,7 +158,7 @@ int sessions_reset_clients(const struct haproxy_server *server, const struct str
 {
     cleanup_haproxy_stat struct haproxy_stat stat = {};
     pid_t worker = haproxy_worker_pid(reply);
-    int64_t listed_ms = clock_ms() - REQUEST_MS; /* The request was not sent before then. */
+    int64_t listed_ms = clock_ms() - HAPROXY_REQUEST_MS; /* The request was not sent before then. */
     struct session_client client;
     int count = 0;
 
@@ -177,7 +176,8 @@ static int count_sessions(const char *socket, const struct strlist *servers,
 {
     cleanup_haproxy_stat struct haproxy_stat stat = {};
     cleanup_free char *reply = nullptr;
-    int rc = haproxy_request(socket, "show stat", deadline_in(REQUEST_MS), &reply), count = 0;
+    int rc = haproxy_request(socket, "show stat", deadline_in(HAPROXY_REQUEST_MS), &reply),
+        count = 0;
 
     if (!rc)
         rc = haproxy_stat_read(reply, &stat);
@@ -202,7 +202,7 @@ static int shutdown_sessions(const char *socket, const struct strlist *servers)
     for (size_t i = 0; i < servers->count; i++) {
         cleanup_free char *command = xasprintf("shutdown sessions server %s", servers->item[i]);
         cleanup_free char *reply = nullptr;
-        int rc = haproxy_request(socket, command, deadline_in(REQUEST_MS), &reply);
+        int rc = haproxy_request(socket, command, deadline_in(HAPROXY_REQUEST_MS), &reply);
 
         if (rc)
             return rc;

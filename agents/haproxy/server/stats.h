@@ -8,6 +8,8 @@
 #include "lib/base/clock.h"
 #include <sys/types.h>
 
+constexpr int HAPROXY_REQUEST_MS = 1000; /* The timeout of each request that applies a route. */
+
 /*
  * Sends commands, separated by semicolons, to the stats socket and reads the reply. The socket must
  * belong to root or to our own user, since any other user could forge replies.

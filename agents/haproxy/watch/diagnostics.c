@@ -11,8 +11,6 @@
 #include "lib/ha/routing/haproxy_diagnostics.h"
 #include <string.h>
 
-constexpr int REQUEST_MS = 1000;
-
 /*
  * Describes a check that has marked the primary DOWN, as in "L7RSP for writes/n2 at
  * 192.0.2.12:6379: TCPCHK did not match content ...", or returns NULL. `backend` limits the search
@@ -41,8 +39,8 @@ static bool holds_connections(const struct haproxy_server *server)
 {
     cleanup_free char *reply = nullptr;
 
-    return haproxy_request(server->socket, "show env " HOLD_VARIABLE, deadline_in(REQUEST_MS),
-                           &reply) ||
+    return haproxy_request(server->socket, "show env " HOLD_VARIABLE,
+                           deadline_in(HAPROXY_REQUEST_MS), &reply) ||
            str_starts(reply, HOLD_VARIABLE "=");
 }
 

@@ -16,8 +16,7 @@
 #include <signal.h>
 #include <string.h>
 
-constexpr int REQUEST_MS = 1000; /* The timeout of each request to HAProxy. */
-constexpr int LOCK_MS = 1000;    /* A reload that takes longer does not hold up a failover. */
+constexpr int LOCK_MS = 1000; /* A reload that takes longer does not hold up a failover. */
 constexpr int ROUNDS = 4; /* These set an address, the state and the check, and read it all back. */
 #define FAILOVER_MS                                                                                \
     10000 /* A shorter time without a primary does not show in a health backend.                   \
@@ -46,8 +45,8 @@ static void pass_close(struct pass *pass)
 static int read_state(struct pass *pass)
 {
     cleanup_free char *reply = nullptr;
-    int rc = haproxy_request(pass->server.socket, "show info;show stat", deadline_in(REQUEST_MS),
-                             &reply);
+    int rc = haproxy_request(pass->server.socket, "show info;show stat",
+                             deadline_in(HAPROXY_REQUEST_MS), &reply);
 
     if (rc)
         return rc;
@@ -75,7 +74,7 @@ static int send_commands(struct pass *pass, const struct strlist *first,
 
     if (!*head && !*tail && !to_disconnect->count)
         return 0;
-    rc = haproxy_request(pass->server.socket, commands, deadline_in(REQUEST_MS), &reply);
+    rc = haproxy_request(pass->server.socket, commands, deadline_in(HAPROXY_REQUEST_MS), &reply);
     if (!rc)
         rc = sessions_disconnect(&pass->server, to_disconnect, reply);
     if (rc < 0)
