@@ -140,6 +140,16 @@ int64_t connection_idle_ms(int fd)
     return MIN(info.tcpi_last_data_recv, info.tcpi_last_data_sent);
 }
 
+/* The kernel also sets both times when the connection is established. */
+int64_t connection_minimum_age_ms(int fd)
+{
+    struct tcp_info info;
+
+    if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof(info)}))
+        return 0;
+    return MAX(info.tcpi_last_data_recv, info.tcpi_last_data_sent);
+}
+
 void connection_abort(int fd)
 {
     int enabled = 1, disabled = 0;

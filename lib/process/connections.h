@@ -41,6 +41,9 @@ void connections_visit(pid_t pid, tcp_connection_fn *visit, void *data);
 /* Returns for how long a connection has carried no data, or a negative errno value. */
 [[nodiscard]] int64_t connection_idle_ms(int fd);
 
+/* Returns a time for which a connection has at least existed: that of its quieter direction. */
+int64_t connection_minimum_age_ms(int fd);
+
 /*
  * Resets a connection. The peer is notified even if the local address has been removed from this
  * machine. The caller still has to close `fd`.

@@ -40,10 +40,11 @@ def test_a_writer_that_gets_the_descriptor_of_a_reader_stays_connected(proxy, sp
                 reader.sendall(b"PING\r\n")
                 assert reader.recv(99) == b"+PONG\r\n"
             watch.route(dict(servers), state="draining", waits=False)
-            time.sleep(0.5)  # The writers arrive while there is no primary.
+            until(lambda: proxy.servers("writes")[servers[0][0]]["status"] == "MAINT", "there is no primary")
             writers = [stack.enter_context(proxy.connect()) for _ in range(CLIENTS)]
             for writer in writers:
                 writer.sendall(b"CONFIG GET port\r\n")
+            until(lambda: proxy.send_command("show sess").count(" be=writes srv=<none> ") == CLIENTS, "all are held")
             servers.append(servers.pop(0))
             pool.submit(close_one_by_one, readers)
             watch.route(dict(servers))

@@ -10,62 +10,128 @@
 // cmocka.h requires the headers above.
 #include <cmocka.h>
 
+#include "lib/process/connections.h"
 #include "scratch.h"
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/socket.h>
 
-/* Returns a reply in which a client with that port is connected to our descriptor `fd`. */
-static char *worker_reply(int fd, int port)
+#define STATISTICS "# pxname,svname,status,type,check_status,addr,scur,slim,last_chk,uweight\n"
+
+/* The test process stands in for HAProxy's worker, which has the end `ours`. */
+struct connection {
+    int ours, theirs;
+    int peer_port;
+};
+
+static void connection_close(struct connection *connection)
 {
-    return xasprintf("\nPid: %d\n\n0x1: proto=tcpv4 src=127.0.0.1:%d fe=w be=w srv=n1 "
-                     "scf=[8,200h,fd=%d] scb=[3,1h,fd=-1]\n",
-                     (int)getpid(), port, fd);
+    close(connection->ours);
+    close(connection->theirs);
+}
+#define cleanup_connection __attribute__((cleanup(connection_close)))
+
+static struct connection connect_locally(void)
+{
+    cleanup_close int listener = socket(AF_INET, SOCK_STREAM, 0);
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    struct connection connection = {.ours = socket(AF_INET, SOCK_STREAM, 0)};
+    socklen_t size = sizeof(address);
+
+    assert_int_equal(bind(listener, (struct sockaddr *)&address, size), 0);
+    assert_int_equal(listen(listener, 1), 0);
+    assert_int_equal(getsockname(listener, (struct sockaddr *)&address, &size), 0);
+    assert_int_equal(connect(connection.ours, (struct sockaddr *)&address, size), 0);
+    connection.theirs = accept(listener, nullptr, nullptr);
+    connection.peer_port = ntohs(address.sin_port);
+    return connection;
 }
 
-static bool is_reset(int fd)
+static bool is_reset(const struct connection *connection)
 {
-    struct pollfd poller = {.fd = fd, .events = POLLIN};
+    struct pollfd poller = {.fd = connection->theirs};
 
     return poll(&poller, 1, 0) == 1;
 }
 
-/*
- * HAProxy's reply names the process whose connections are to be reset, and that PID must be
- * verified. In this test, the reply names the test process itself.
- */
-static void only_connections_of_haproxy_are_reset(void **state)
+/* Disconnects the clients of w/n1. HAProxy's processes are those that write to its log. */
+static int reset_clients(const char *listing, bool is_haproxy, int64_t requested_ms)
 {
-    cleanup_free char *log = xasprintf("%s/haproxy.log", scratch_dir), *reply = nullptr;
+    cleanup_free char *log = xasprintf("%s/haproxy.log", scratch_dir);
+    cleanup_free char *reply = xasprintf("\nPid: %d\n\n%s", (int)getpid(), listing);
     const struct ocf_context context = {.run_dir = scratch_dir};
     const struct haproxy_params params = {.binary = "haproxy"};
     cleanup_haproxy_server struct haproxy_server haproxy = {};
     char *names[] = {"w/n1", nullptr};
     const struct strlist to_disconnect = {.count = 1, .item = names};
-    cleanup_close int listener = socket(AF_INET, SOCK_STREAM, 0), error = dup(STDERR_FILENO);
-    cleanup_close int client = socket(AF_INET, SOCK_STREAM, 0), server = -1;
+    cleanup_close int error = dup(STDERR_FILENO);
     cleanup_close int ours = open(log, O_WRONLY | O_CREAT | O_APPEND, 0600);
-    struct sockaddr_in address = {.sin_family = AF_INET};
-    socklen_t size = sizeof(address);
     int count;
 
     haproxy_server_open(&haproxy, &context, &params);
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    assert_int_equal(listen(listener, 1), 0); /* This binds the wildcard address. */
-    assert_int_equal(getsockname(listener, (struct sockaddr *)&address, &size), 0);
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    assert_int_equal(connect(client, (struct sockaddr *)&address, size), 0);
-    server = accept(listener, (struct sockaddr *)&address, &size);
-    reply = worker_reply(server, ntohs(address.sin_port));
-
-    assert_int_equal(sessions_reset_clients(&haproxy, &to_disconnect, reply), 0);
-    assert_false(is_reset(client));
-    dup2(ours, STDERR_FILENO);
-    count = sessions_reset_clients(&haproxy, &to_disconnect, reply);
+    dup2(is_haproxy ? ours : error, STDERR_FILENO);
+    count = sessions_reset_clients(&haproxy, &to_disconnect, reply, requested_ms);
     dup2(error, STDERR_FILENO);
-    assert_true(count == 1 ? is_reset(client)
-                           : count <= 0); /* Valgrind does not support pidfd_getfd. */
+    return count;
+}
+
+/* Valgrind does not support pidfd_getfd. */
+static bool can_copy(const struct connection *connection)
+{
+    cleanup_free char *peer = xasprintf("127.0.0.1:%d", connection->peer_port);
+    cleanup_close int copy = connection_copy(getpid(), connection->ours, peer);
+
+    return copy >= 0;
+}
+
+/* HAProxy's reply names the process whose connections are to be reset, which must be verified. */
+static void only_connections_of_haproxy_are_reset(void **state)
+{
+    cleanup_connection struct connection client = connect_locally();
+    cleanup_free char *listing = xasprintf("0x1: proto=tcpv4 src=127.0.0.1:%d fe=w be=w srv=n1 "
+                                           "scf=[8,200h,fd=%d] scb=[3,1h,fd=-1]\n",
+                                           client.peer_port, client.ours);
+    bool expected = can_copy(&client);
+
+    assert_int_equal(reset_clients(listing, false, clock_ms()), 0);
+    assert_false(is_reset(&client));
+    assert_int_equal(reset_clients(listing, true, clock_ms()), expected);
+    assert_int_equal(is_reset(&client), expected);
+}
+
+/* Lists a session whose client has left. Another backend shows the same server with `status`. */
+static char *list_server_side(const struct connection *server, const char *status)
+{
+    return xasprintf("0x1: proto=tcpv4 src=192.0.2.9:1 fe=w be=w srv=n1 scf=[8,200h,fd=999] "
+                     "scb=[8,1h,fd=%d]\n\n" STATISTICS "w,n1,MAINT,2,,127.0.0.1:%d,1,,,1\n"
+                     "other,n1,%s,2,,127.0.0.1:%d,0,,,1\n",
+                     server->ours, server->peer_port, status, server->peer_port);
+}
+
+/* A health check can mark a server up right after the statistics have shown it down. */
+static void a_connection_that_is_newer_than_the_listing_stays(void **state)
+{
+    int64_t requested_ms = clock_ms();
+    cleanup_connection struct connection writer = connect_locally();
+    cleanup_free char *listing = list_server_side(&writer, "DOWN");
+
+    assert_int_equal(reset_clients(listing, true, requested_ms), 0);
+    assert_false(is_reset(&writer));
+}
+
+/* The health backend keeps a lost primary up for 10 s, and TCP keeps sending to it. */
+static void a_connection_to_a_silent_server_is_reset_while_it_sends(void **state)
+{
+    cleanup_connection struct connection lost = connect_locally();
+    cleanup_free char *listing = list_server_side(&lost, "UP");
+    bool expected = can_copy(&lost);
+
+    while (connection_idle_ms(lost.ours) < 300)
+        (void)deadline_sleep(deadline_in(10), 10);
+    assert_int_equal(write(lost.ours, "PING\r\n", 6), 6);
+    assert_int_equal(reset_clients(listing, true, clock_ms()), expected);
+    assert_int_equal(is_reset(&lost), expected);
 }
 
 /*
@@ -119,6 +185,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_connections_of_haproxy_are_reset),
+        cmocka_unit_test(a_connection_that_is_newer_than_the_listing_stays),
+        cmocka_unit_test(a_connection_to_a_silent_server_is_reset_while_it_sends),
         cmocka_unit_test(clients_of_the_previous_primary_are_found),
     };
 

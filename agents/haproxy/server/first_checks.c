@@ -181,6 +181,7 @@ static int execute(const struct step *step, const struct haproxy_server *server)
     cleanup_free char *commands =
         xasprintf("%sshow info%s", changes, step->to_disconnect.count ? SESSIONS_QUERY : "");
     cleanup_free char *reply = nullptr;
+    int64_t requested_ms = clock_ms();
     int rc;
 
     if (!*changes && !step->to_disconnect.count)
@@ -190,7 +191,7 @@ static int execute(const struct step *step, const struct haproxy_server *server)
         return rc;
     if (haproxy_worker_pid(reply) != server->worker)
         return -EAGAIN;
-    rc = sessions_disconnect(server, &step->to_disconnect, reply);
+    rc = sessions_disconnect(server, &step->to_disconnect, reply, requested_ms);
     if (rc > 0)
         log_info("Closed %d connections that a new worker had sent to servers that are down", rc);
     return MIN(rc, 0);

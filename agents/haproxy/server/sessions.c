@@ -15,13 +15,14 @@
 
 constexpr int NOTICE_MS = 100; /* HAProxy has this long to end the sessions that were reset. */
 constexpr int POLL_MS = 2;
+constexpr int TICKS_MS = 100;      /* TCP's clock ticks only every few milliseconds, and may lag. */
 constexpr int COUNT_MAX = 1000000; /* No worker has more sessions to report. */
 constexpr int STATE_CLOSED = 10;   /* SC_ST_CLO in HAProxy's include/haproxy/stconn-t.h. */
 
 /* ---- The newest worker ---- */
 
-/* Returns the entry of `servers` to which the session is assigned, or NULL. */
-static const char *find_assignment(const char *session, const struct strlist *servers)
+/* Returns the index of the server to which the session is assigned, or `servers->count`. */
+static size_t find_assignment(const char *session, const struct strlist *servers)
 {
     for (size_t i = 0; i < servers->count; i++) {
         int backend = (int)strcspn(servers->item[i], "/");
@@ -29,9 +30,9 @@ static const char *find_assignment(const char *session, const struct strlist *se
                                                 servers->item[i] + backend + 1);
 
         if (strstr(session, assigned))
-            return servers->item[i];
+            return i;
     }
-    return nullptr;
+    return servers->count;
 }
 
 /* Returns the first descriptor in the text, or -1. Since 3.5, a thread group precedes it: "1/11".
@@ -84,7 +85,8 @@ static bool read_client(const char *session, const struct strlist *servers,
     client->fd = read_descriptor(client_side);
     client->server_fd = read_descriptor(server_side);
     client->server = find_assignment(session, servers);
-    return client->fd >= 0 && client->server && !is_finishing(client_side, server_side);
+    return client->fd >= 0 && client->server < servers->count &&
+           !is_finishing(client_side, server_side);
 }
 
 bool sessions_next_client(char **sessions, const struct strlist *servers,
@@ -98,36 +100,18 @@ bool sessions_next_client(char **sessions, const struct strlist *servers,
     return false;
 }
 
-/* Returns the HOST:PORT of a server's row, which the caller frees, or NULL. */
-static char *peer_of(const struct haproxy_row *row)
-{
-    int port = 0;
-    cleanup_free char *host = haproxy_split_address(row->field[HAPROXY_ADDRESS], &port);
-
-    return host ? xasprintf("%s:%d", host, port) : nullptr;
-}
-
+/* Returns the HOST:PORT of a BACKEND/SERVER, or "" if it is unknown. The caller frees it. */
 static char *find_peer(const struct haproxy_stat *stat, const char *server)
 {
     for_each_row (row, stat) {
+        int port = 0;
         cleanup_free char *name = haproxy_row_name(row);
+        cleanup_free char *host = haproxy_split_address(row->field[HAPROXY_ADDRESS], &port);
 
-        if (str_eq(name, server))
-            return peer_of(row);
+        if (host && str_eq(name, server))
+            return xasprintf("%s:%d", host, port);
     }
-    return nullptr;
-}
-
-/* Returns true if any backend may open new connections to this address. */
-static bool is_in_use(const struct haproxy_stat *stat, const char *peer)
-{
-    for_each_row (row, stat) {
-        cleanup_free char *other = peer_of(row);
-
-        if (str_eq(other, peer) && haproxy_row_is_up(row))
-            return true;
-    }
-    return false;
+    return xstrdup("");
 }
 
 /*
@@ -135,38 +119,39 @@ static bool is_in_use(const struct haproxy_stat *stat, const char *peer)
  * on a lost server, HAProxy only waits for the reply, and heeds neither a reset of the client nor
  * `shutdown sessions`.
  *
- * The session may have ended, and a new writer may have its descriptor, with the same peer. While
- * that peer is in use, a connection is therefore spared unless it has been idle since `listed_ms`.
+ * The session may have ended, and a new writer may have its descriptor, with the same peer. So that
+ * side is spared unless it is known to be older than the listing. That is true of every connection
+ * to a lost server, which has sent nothing for longer.
  */
-static bool reset_session(pid_t worker, const struct session_client *client,
-                          const struct haproxy_stat *stat, int64_t listed_ms)
+static bool reset_session(pid_t worker, const struct session_client *client, const char *peer,
+                          int64_t requested_ms)
 {
-    cleanup_free char *peer = find_peer(stat, client->server);
-    cleanup_close int server_side = peer ? connection_copy(worker, client->server_fd, peer) : -1;
+    cleanup_close int server_side = connection_copy(worker, client->server_fd, peer);
+    int64_t age_ms = server_side < 0 ? 0 : connection_minimum_age_ms(server_side);
     bool has_client = connection_reset(worker, client->fd, client->address) == 0;
 
-    if (server_side < 0)
-        return has_client;
-    if (is_in_use(stat, peer) && connection_idle_ms(server_side) <= clock_ms() - listed_ms)
+    if (clock_ms() - age_ms + TICKS_MS > requested_ms)
         return has_client;
     connection_abort(server_side);
     return true;
 }
 
 int sessions_reset_clients(const struct haproxy_server *server, const struct strlist *servers,
-                           char *reply)
+                           char *reply, int64_t requested_ms)
 {
     cleanup_haproxy_stat struct haproxy_stat stat = {};
+    cleanup_strlist struct strlist peers = {};
     pid_t worker = haproxy_worker_pid(reply);
-    int64_t listed_ms = clock_ms() - HAPROXY_REQUEST_MS; /* The request was not sent before then. */
     struct session_client client;
     int count = 0;
 
     if (haproxy_stat_read(reply, &stat))
         stat.count = 0;
+    for (size_t i = 0; i < servers->count; i++)
+        strlist_add(&peers, find_peer(&stat, servers->item[i]));
     /* The PID comes from the unprivileged worker, so it is verified before each reset. */
     while (haproxy_is_ours(server, worker) && sessions_next_client(&reply, servers, &client))
-        count += reset_session(worker, &client, &stat, listed_ms);
+        count += reset_session(worker, &client, peers.item[client.server], requested_ms);
     return count;
 }
 
@@ -217,7 +202,7 @@ static int shutdown_sessions(const char *socket, const struct strlist *servers)
  * Whatever the statistics still count afterwards is left to `shutdown sessions`.
  */
 int sessions_disconnect(const struct haproxy_server *server, const struct strlist *servers,
-                        char *reply)
+                        char *reply, int64_t requested_ms)
 {
     cleanup_strlist struct strlist occupied = {};
     int reset_count, remaining, rc;
@@ -225,7 +210,7 @@ int sessions_disconnect(const struct haproxy_server *server, const struct strlis
 
     if (!servers->count)
         return 0;
-    reset_count = sessions_reset_clients(server, servers, reply);
+    reset_count = sessions_reset_clients(server, servers, reply, requested_ms);
     noticed = deadline_in(reset_count ? NOTICE_MS : 0);
     do
         remaining = count_sessions(server->socket, servers, &occupied);

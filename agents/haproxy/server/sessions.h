@@ -10,10 +10,10 @@
 
 /* A client's connection to HAProxy. */
 struct session_client {
-    int fd;             /* The file descriptor in HAProxy's worker. */
-    char address[64];   /* The client's ADDRESS:PORT. */
-    int server_fd;      /* The descriptor of the connection to the server, or -1. */
-    const char *server; /* Its BACKEND/SERVER, which points into the caller's list. */
+    int fd;           /* The file descriptor in HAProxy's worker. */
+    char address[64]; /* The client's ADDRESS:PORT. */
+    int server_fd;    /* The descriptor of the connection to the server, or -1. */
+    size_t server;    /* The index of its BACKEND/SERVER in the caller's list. */
 };
 
 /* These commands follow `show info` in a request whose reply is used to disconnect clients. */
@@ -29,17 +29,19 @@ bool sessions_next_client(char **sessions, const struct strlist *servers,
 
 /*
  * Resets both connections of each such client, as far as it can, and returns their number. `reply`
- * is the output of `show info` and SESSIONS_QUERY, and is modified.
+ * is the output of `show info` and SESSIONS_QUERY, and is modified. `requested_ms` is the
+ * clock_ms() from before that request.
  */
 int sessions_reset_clients(const struct haproxy_server *server, const struct strlist *servers,
-                           char *reply);
+                           char *reply, int64_t requested_ms);
 
 /*
  * Does the same, and has HAProxy close the sessions that the servers still have then. Returns the
  * number of both, or -errno.
  */
 [[nodiscard]] int sessions_disconnect(const struct haproxy_server *server,
-                                      const struct strlist *servers, char *reply);
+                                      const struct strlist *servers, char *reply,
+                                      int64_t requested_ms);
 
 /*
  * Resets the connections that contradict a route in all workers except `server->worker`. Those from

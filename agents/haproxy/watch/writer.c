@@ -70,13 +70,14 @@ static int send_commands(struct pass *pass, const struct strlist *first,
     cleanup_free char *commands =
         xasprintf("%s%sshow info%s", head, tail, to_disconnect->count ? SESSIONS_QUERY : "");
     cleanup_free char *reply = nullptr;
+    int64_t requested_ms = clock_ms();
     int rc;
 
     if (!*head && !*tail && !to_disconnect->count)
         return 0;
     rc = haproxy_request(pass->server.socket, commands, deadline_in(HAPROXY_REQUEST_MS), &reply);
     if (!rc)
-        rc = sessions_disconnect(&pass->server, to_disconnect, reply);
+        rc = sessions_disconnect(&pass->server, to_disconnect, reply, requested_ms);
     if (rc < 0)
         return rc;
     pass->disconnected += rc;
