@@ -18,12 +18,13 @@
 static struct writer writer;
 static struct route *const route = writer.routes.route;
 static const char *servers; /* HAProxy shows these, whatever it is told. */
-static int worker, commands, sweeps;
+static int worker, commands, listings, sweeps;
 
 int scripted_request(const char *socket_path, const char *request, struct deadline deadline,
                      char **reply)
 {
     commands += str_starts(request, "set server ");
+    listings += strstr(request, "show sess") != nullptr;
     *reply = xasprintf("\nPid: %d\n%s", worker, servers);
     return 0;
 }
@@ -50,7 +51,7 @@ static int setup(void **state)
     *route = sample_route();
     servers = WRITES("6379", "UP");
     worker = INT_MAX; /* No process has this ID. */
-    commands = sweeps = 0;
+    commands = listings = sweeps = 0;
     return backends_save(scratch_dir, backends);
 }
 
@@ -155,6 +156,19 @@ static void a_bypass_that_predates_the_gate_is_only_reported(void **state)
     assert_string_equal(writer.resource[0].own_backend, "own");
 }
 
+/* The requests of sessions.c are not scripted, and fail. */
+static void a_promotion_in_own_backends_is_repeated_after_a_failure(void **state)
+{
+    strcpy(writer.resource[0].primary, "n1");
+    servers = WRITES("6379", "UP") OWN ROW("own", "1", "6379", "DOWN");
+    assert_int_equal(writer_apply(&writer), -ENOENT);
+    assert_int_equal(writer_apply(&writer), -ENOENT);
+    assert_int_equal(listings, 2);
+    servers = WRITES("6379", "UP") OWN;
+    assert_int_equal(writer_apply(&writer), 0);
+    assert_string_equal(writer.resource[0].primary, "n2");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -168,6 +182,7 @@ int main(void)
         cmocka_unit_test_setup(old_workers_of_a_standby_are_examined_too, setup),
         cmocka_unit_test_setup(a_bypass_that_appears_in_synchronous_mode_is_ended, setup),
         cmocka_unit_test_setup(a_bypass_that_predates_the_gate_is_only_reported, setup),
+        cmocka_unit_test_setup(a_promotion_in_own_backends_is_repeated_after_a_failure, setup),
     };
 
     return cmocka_run_group_tests(tests, scratch_make, scratch_remove);

@@ -113,10 +113,19 @@ static void plan_resource(const struct pass *pass, size_t index, struct plan *pl
     for_each_backend (backend, pass->backends)
         if (str_eq(backend->resource, route->resource))
             plan_generated(plan, &pass->stat, backend, route, transition);
-    if (!primary || str_eq(primary->node, resource->primary))
-        return;
-    own_backends_plan(plan, &pass->stat, pass->backends, route, resource->primary);
-    memcpy(resource->primary, primary->node, sizeof(resource->primary));
+    if (primary && !str_eq(primary->node, resource->primary))
+        own_backends_plan(plan, &pass->stat, pass->backends, route, resource->primary);
+}
+
+/* The user's own backends are told of a promotion only once, so that must have succeeded. */
+static void record_primaries(struct writer *writer)
+{
+    for (size_t i = 0; i < writer->routes.count; i++) {
+        const struct route_server *primary = route_primary(&writer->routes.route[i]);
+
+        if (primary)
+            memcpy(writer->resource[i].primary, primary->node, sizeof(primary->node));
+    }
 }
 
 /* Makes the changes to the user's own backends that are not read back. Returns 0 or -errno. */
@@ -149,6 +158,7 @@ static int converge(struct pass *pass)
             rc = execute(pass, &plan);
         if (rc)
             return rc;
+        record_primaries(pass->writer);
         pass->writer->readiness.has_evicted |= evicts;
         pass->writer->needs_reload = plan.lacks_server;
         if (plan_is_empty(&plan))
