@@ -66,9 +66,9 @@ static void a_standby_has_no_weights_and_no_checks_until_it_takes_over(void **st
     route.count = 1;
     route.state = ROUTE_NONE;
     route.is_standby = true;
-    check(HEAD IDLE_N2, "set weight b/n2 0%;");
+    check(HEAD IDLE_N2, "set server b/n2 weight 0%;");
     route.is_standby = false;
-    check(HEAD "b,n2,MAINT,2,,192.0.2.12:6379,0,,,0\n", "set weight b/n2 100%;");
+    check(HEAD "b,n2,MAINT,2,,192.0.2.12:6379,0,,,0\n", "set server b/n2 weight 100%;");
 
     backend.kind = BACKEND_REPLICAS;
     route.is_standby = true;

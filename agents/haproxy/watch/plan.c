@@ -123,7 +123,8 @@ static void plan_refusal(struct plan *plan, const struct haproxy_row *row, bool 
 
     if (haproxy_row_has_status(row, "MAINT") &&
         str_eq(row->field[HAPROXY_WEIGHT], "0") != is_standby)
-        strlist_add(&plan->enable, xasprintf("set weight %s %d%%;", name, is_standby ? 0 : 100));
+        strlist_add(&plan->enable,
+                    xasprintf("set server %s weight %d%%;", name, is_standby ? 0 : 100));
 }
 
 /*
