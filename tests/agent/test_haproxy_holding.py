@@ -2,6 +2,7 @@
 """The action lua.redis-ha-hold, in a bare HAProxy. The tests mark servers up and down in place of haproxy-watch."""
 
 import csv
+import re
 import signal
 import socket
 import time
@@ -86,6 +87,10 @@ class Site:
     def wait_for_idle_connection(self):
         until(lambda: b"cmd=NULL" in self.ask(b"CLIENT LIST", "old"), "HAProxy has its idle connection")
 
+    def wait_for_suspicion(self):
+        """Waits until the script's idle connection has no session any more. State 3 is that of the next attempt."""
+        until(lambda: not re.search(r" proto=\? .* scb=\[(?!3,)", self.admin("show sess")), "the script has noticed")
+
     def wait_held(self, count, frontend="writes"):
         def sessions():
             rows = csv.DictReader(self.admin("show stat").splitlines())
@@ -132,7 +137,7 @@ def test_a_held_connection_reaches_the_next_primary(site, frontend, change):
 def test_a_connection_is_held_before_a_crashed_primary_is_marked_down(site):
     site.servers["old"].kill()
     site.servers["old"].wait()
-    site.admin("show info")  # HAProxy has then seen that its idle connection was closed.
+    site.wait_for_suspicion()
     client = site.send(b"PING")
     site.wait_held(1)
     site.promote()
