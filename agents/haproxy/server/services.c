@@ -144,19 +144,36 @@ static struct service describe_own(const struct haproxy_section *backend,
     return service;
 }
 
-static void add_for_frontends(struct services *services, const struct haproxy_sections *sections,
+/* Returns the sections that accept clients, followed by NULL. The caller frees the array. */
+static const struct haproxy_section **list_frontends(const struct haproxy_sections *sections)
+{
+    const struct haproxy_section **frontends;
+    size_t total = 0, count = 0;
+
+    for_each_section (section, sections)
+        total++;
+    frontends = xcalloc(total + 1, sizeof(*frontends));
+    for_each_section (section, sections)
+        if (!str_eq(section->kind, "backend") && is_listening(section))
+            frontends[count++] = section;
+    return frontends;
+}
+
+static void add_for_frontends(struct services *services,
+                              const struct haproxy_section *const *frontends,
                               struct service service)
 {
-    for_each_section (section, sections) {
-        service.frontend = section->name;
-        if (!str_eq(section->kind, "backend") && is_listening(section) &&
-            leads_to(section, service.backend))
+    for (; *frontends; frontends++) {
+        service.frontend = (*frontends)->name;
+        if (leads_to(*frontends, service.backend))
             add(services, service);
     }
 }
 
 static void find_services(const struct service_config *config, struct services *services)
 {
+    cleanup_free const struct haproxy_section **frontends = list_frontends(config->sections);
+
     for_each_backend (backend, config->backends) {
         const struct service service = {.backend = backend->name,
                                         .kind = backend->kind == BACKEND_PRIMARY ? WRITES : READS,
@@ -164,11 +181,11 @@ static void find_services(const struct service_config *config, struct services *
                                         .is_generated = true};
 
         if (backend->kind != BACKEND_HEALTH)
-            add_for_frontends(services, config->sections, service);
+            add_for_frontends(services, frontends, service);
     }
     for_each_section (section, config->sections)
         if (has_servers(section))
-            add_for_frontends(services, config->sections,
+            add_for_frontends(services, frontends,
                               describe_own(section, &config->backends->routes));
 }
 
