@@ -334,9 +334,7 @@ def external_replica(cluster):
     primary = cluster.wait_healthy()
     passwords = re.findall("^(?:user|masteruser|masterauth) .*\n", cluster.example.text("redis.conf"), re.M)
     with tempfile.TemporaryDirectory(prefix="redis-ha-outsider-") as directory:
-        server = cluster.lab.client.popen(
-            [PROGRAM, "-"], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True
-        )
+        server = cluster.lab.client.popen([PROGRAM, "-"], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True)
         server.stdin.write(
             f'port {REDIS}\ndir {directory}\nsave ""\nreplicaof {cluster.host_of(primary)} {REDIS}\n'
             + "".join(passwords)
