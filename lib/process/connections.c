@@ -226,6 +226,20 @@ int64_t port_unsent(int port)
     return sum;
 }
 
+static void add_unaccepted(void *sum, const struct inet_diag_msg *entry)
+{
+    *(size_t *)sum += entry->idiag_rqueue;
+}
+
+size_t port_unaccepted(int port)
+{
+    size_t sum = 0;
+
+    (void)tcp_sockets_visit(AF_INET, 1U << TCP_LISTEN, port, add_unaccepted, &sum);
+    (void)tcp_sockets_visit(AF_INET6, 1U << TCP_LISTEN, port, add_unaccepted, &sum);
+    return sum;
+}
+
 /* ---- Destroying closed sockets ---- */
 
 struct destruction {

@@ -57,6 +57,9 @@ void connection_abort(int fd);
  */
 [[nodiscard]] int64_t port_unsent(int port);
 
+/* Returns the connections that the kernel is seen to have queued for this port's listeners. */
+size_t port_unaccepted(int port);
+
 /*
  * Destroys the TCP sockets of a local address that no process has open, and whose data counts as
  * delivered. Returns their number, -EPERM without CAP_NET_ADMIN, -EOPNOTSUPP before Linux 6.0 or

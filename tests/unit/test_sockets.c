@@ -106,8 +106,10 @@ static void unsent_bytes_are_counted_until_delivered(void **state)
     address.sin_port = htons((uint16_t)port);
     assert_int_equal(setsockopt(reader, SOL_SOCKET, SO_RCVBUF, &few, sizeof(few)), 0);
     assert_int_equal(connect(reader, (struct sockaddr *)&address, sizeof(address)), 0);
+    wait_for(port_unaccepted(port) == 1);
     writer = accept(fd, nullptr, nullptr);
     assert_true(writer >= 0);
+    assert_int_equal(port_unaccepted(port), 0);
     assert_true(port_unsent(port) == 0);
     while (send(writer, bytes, sizeof(bytes), MSG_DONTWAIT) > 0)
         ;

@@ -213,7 +213,8 @@ static void on_client_list(void *query, const struct redis_reply *reply)
         /* CLIENT LIST is optional in the ACL. The kernel's send queues are a coarser measure. */
         must_wait = port_unsent(drain->watch->server.port) > 0;
     }
-    if (!must_wait) {
+    /* CLIENT KILL would miss these. Since Redis 7.4, a round accepts only ten, or one with TLS. */
+    if (!must_wait && !port_unaccepted(drain->watch->server.port)) {
         drain->step = STEP_FLUSHING;
         gate_mode_flush(drain->watch->gate_mode, on_flushed_before_seal, drain);
         return;
@@ -222,10 +223,6 @@ static void on_client_list(void *query, const struct redis_reply *reply)
     loop_timer_start(drain->step_timer, ROUND_MS);
 }
 
-/*
- * Lists the clients. By the time of the reply, the server has also accepted the last connections
- * that HAProxy made, so CLIENT KILL will not miss them.
- */
 static void list_clients(struct drain *drain)
 {
     send_query(drain, on_client_list, COMMAND("CLIENT", "LIST", "TYPE", "normal"));
