@@ -44,17 +44,17 @@ def test_the_aof_of_the_demoted_primary_still_counts(cluster):
 
 
 def test_an_aof_that_still_awaits_its_first_rewrite_proves_nothing(cluster):
-    """During BGSAVE, the new AOF is only scheduled, and the old one stops growing."""
+    """During BGSAVE, the new AOF is only scheduled, and the old one stops growing. The gate then acknowledges nothing."""
     primary, replicas = wait_counted(cluster), cluster.replicas()
     cluster.via_vip("SET", "unwatched", "old")
     cluster.redis(primary, "CONFIG", "SET", "rdb-key-save-delay", "600000000")
     suspend_monitors(cluster)
-    cluster.node(primary).run(
+    replies = cluster.node(primary).output(
         f"kill -STOP {' '.join(map(str, cluster.processes(primary, 'redis-watch')))} && "
-        rf"printf 'BGSAVE\nCONFIG SET appendonly no\nCONFIG SET appendonly yes\n' | {ADMIN_CLI} && "
-        f"timeout 10 redis-cli -e -h {cluster.address} SET unwatched acknowledged",
-        env={"REDISCLI_AUTH": cluster.password},
+        rf"printf 'BGSAVE\nCONFIG SET appendonly no\nCONFIG SET appendonly yes\n"
+        rf"SET unwatched acknowledged\nWAIT 2 30000\n' | {ADMIN_CLI}"
     )
+    assert replies.split()[-2:] == ["OK", "2"]
     demote_and_restart_daemon(cluster, primary)
     power_cycle_all(cluster, (*replicas, primary))
     assert wait_counted(cluster) in replicas
