@@ -18,7 +18,7 @@ import tempfile
 import time
 from pathlib import Path
 
-from valkey import HIDDEN, LAYERS
+from valkey import HIDDEN, LAYERS, SERVER
 
 from . import launch, memory
 from .corosync import TRANSPORTS
@@ -94,6 +94,7 @@ class Lab:
             "ipv6": ipv6,
             "named": named,
             "install_dir": _install_dir(install_dir),
+            "server": SERVER,
             "hidden": HIDDEN,
             "layers": LAYERS,
             "token_ms": round(token * 1000),

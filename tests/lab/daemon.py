@@ -102,13 +102,14 @@ class Daemon:
         threading.Event().wait()
 
     def _first_boot(self, machine, disks):
-        disk.create_logs(machine.home / "log")
+        disk.create_logs(machine.home / "log", self.config["server"])
         (machine.home / "port").mkdir()
         if disks:
             root = disk.create(disks, self.config, machine.name)
             if self.config["data_disks"] and machine.name not in self.config["proxies"]:
                 is_stallable = self.config["data_disks"] == "stallable"
-                machine.data_disks = [data_disk.DataDisk(root, path, is_stallable) for path in data_disk.DIRECTORIES]
+                paths = data_disk.directories(self.config["server"])
+                machine.data_disks = [data_disk.DataDisk(root, path, is_stallable) for path in paths]
         machine.power_on()
         _report(booted=machine.name)
 

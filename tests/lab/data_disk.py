@@ -14,10 +14,13 @@ import struct
 
 from . import frost, kernel, switch
 
-DIRECTORIES = ("var/lib/redis", "var/lib/redis-ha")
 SIZE = "16G"  # The images are sparse.
 COPY_TIMEOUT = 120  # Seconds, for an image that holds gigabytes
 EXT4_IOC_SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, 2
+
+
+def directories(server):
+    return f"var/lib/{server}", "var/lib/redis-ha"
 
 
 def storage_of(root, directory):

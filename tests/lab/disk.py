@@ -10,6 +10,7 @@ import contextlib
 import os
 import re
 import shutil
+import subprocess
 import tempfile
 from pathlib import Path
 
@@ -46,6 +47,7 @@ SERVER_FILES = tuple(
         "etc/init.d/{}-se*",
     )
 )
+RENAMED_FILES = ("etc/redis", "var/lib/redis", "usr/lib/systemd/system/redis-se*.service")
 PROXY_FILES = tuple(
     pattern.format(name)
     for name in ("haproxy", "keepalived")
@@ -101,12 +103,33 @@ def create(disks, config, name):
         _empty(root / path)
     for program in (path for pattern in config["hidden"] for path in root.glob(pattern)):
         program.unlink()
+    if config["server"] == "valkey" and not (root / "etc/valkey").exists():
+        _rename_redis(root)
     if name in config["proxies"]:
         _uninstall(root, SERVER_PACKAGES, SERVER_USERS, SERVER_FILES)
     elif config["proxies"]:
         _uninstall(root, PROXY_PACKAGES, PROXY_USERS, PROXY_FILES)
     _personalise(root, config, name)
     return root
+
+
+def _rename_redis(root):
+    """Makes the user, directories and units of Debian's Redis packages those of Valkey's, which Debian 12 lacks."""
+
+    def rename(path):
+        target = root / str(path.relative_to(root)).replace("redis", "valkey")
+        if path.is_dir():
+            target.mkdir()
+        else:
+            target.write_text(re.sub("redis(?!-ha)", "valkey", path.read_text()))
+        _same_owner(path, target)
+
+    for top in (path for pattern in RENAMED_FILES for path in sorted(root.glob(pattern))):
+        for path in (top, *sorted(top.rglob("*"))):
+            rename(path)
+        subprocess.run(["rm", "-r", top], check=True)
+    for table in (root / "etc" / name for name in ("passwd", "shadow", "group", "gshadow")):
+        table.write_text(re.sub(r"\bredis\b", "valkey", table.read_text()))
 
 
 def _uninstall(root, packages, users, patterns):
@@ -205,7 +228,7 @@ def upgrade(disks, config, name, systems):
     _add_programs(merged.parent, config)
 
 
-def create_logs(logs):
+def create_logs(logs, server):
     """Creates a node's /var/log with the host's directories, owners and modes, but without files."""
     logs.mkdir(parents=True)
     _same_owner("/var/log", logs)
@@ -215,6 +238,8 @@ def create_logs(logs):
             target = logs / os.path.relpath(source, "/var/log")
             target.mkdir()
             _same_owner(source, target)
+    if (logs / "redis").exists() and not (logs / server).exists():
+        (logs / "redis").rename(logs / server)
 
 
 def _same_owner(source, target):

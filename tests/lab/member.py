@@ -16,7 +16,7 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 from compiler import shared_library
-from valkey import named
+from valkey import SERVER, named
 
 from . import data_disk, frost, kernel, launch, memory
 from .errors import LabError
@@ -265,7 +265,7 @@ class Node(Member):
         The lab must have data_disks="stallable".
         """
         with ExitStack() as stalls:
-            for directory in directories or data_disk.DIRECTORIES:
+            for directory in map(named, directories or data_disk.directories(SERVER)):
                 stalls.enter_context(frost.frozen(data_disk.storage_of(self.on_disk(""), directory)))
             yield
 

@@ -12,7 +12,7 @@ import pytest
 from cluster.helpers.example import WRITES, own_backends_config
 from cluster.helpers.setup_cluster import cluster_from_setup
 from lua import busy_loop
-from valkey import SERVER
+from valkey import PROGRAM
 
 # For each line of input, the script sends that command on a new connection and prints "sent", and then the reply.
 # With the prefix "close", it closes the connection instead of waiting for the reply.
@@ -141,7 +141,7 @@ def test_a_script_of_three_seconds_causes_no_busy_reply_and_closes_no_connection
 
 @pytest.mark.release
 @pytest.mark.xfail(
-    " v=7.0." in subprocess.check_output([f"{SERVER}-server", "--version"], text=True, timeout=60),
+    " v=7.0." in subprocess.check_output([PROGRAM, "--version"], text=True, timeout=60),
     strict=True,
     raises=AssertionError,
     reason="NOREPLICAS after a long script",
