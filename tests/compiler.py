@@ -15,6 +15,11 @@ def command():
     return [*shlex.split(subprocess.check_output([FIND], text=True, timeout=60)), "-std=gnu23"]
 
 
+def program(target, sources, *options):
+    """Builds the executable `target` from the paths in `sources`."""
+    subprocess.run([*command(), "-o", target, *sources, *options], check=True, timeout=300)
+
+
 def shared_library(target, source, *options):
     """Builds `target` from `source`, which is a Path or the code itself."""
     code = source.read_text() if isinstance(source, Path) else source
