@@ -68,8 +68,13 @@ def test_backup_and_restore_without_a_password(pytestconfig, server):
         assert cluster.states() == ["good"] * 3
         for name in NODES if has_field_ttls else ():
             assert int(cluster.redis(name, "HTTL", "hash", "FIELDS", 1, "field")) > 0
-        if cluster.redis("n1", "CONFIG", "SET", "rdbcompression", "lz4") == "OK":  # This needs Valkey 9.2.
+        if has_lz4(cluster):
             restore_compressed_file(cluster)
+
+
+def has_lz4(cluster):
+    version = re.search(r"valkey_version:(\d+)\.(\d+)", cluster.redis("n1", "INFO", "server"))
+    return version and tuple(map(int, version.groups())) >= (9, 2)
 
 
 def restore_compressed_file(cluster):
