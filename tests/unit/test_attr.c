@@ -59,6 +59,14 @@ static int use_system_tools(void **state)
     return setenv("PATH", "/usr/sbin:/usr/bin:/sbin:/bin", 1);
 }
 
+/* Since Pacemaker 3.0.1, a write is retried for 15 s, and then fails with a generic code. */
+static bool write_is_undelivered(const char *value)
+{
+    int rc = attr_set("rha-test", value, deadline_in(CIB_QUERY_MS));
+
+    return rc == -ENOTCONN || rc == -ETIMEDOUT || rc == -EREMOTEIO;
+}
+
 static void missing_cluster_is_reported(void **state)
 {
     bool found;
@@ -66,9 +74,8 @@ static void missing_cluster_is_reported(void **state)
     /* A private network namespace hides the sockets of any running cluster. */
     if (geteuid() != 0 || unshare(CLONE_NEWNET) || access("/usr/sbin/attrd_updater", X_OK))
         skip();
-    /* Since Pacemaker 3.0.1, a write is retried for 15 s, and then fails with a generic code. */
-    assert_int_not_equal(attr_set("rha-test", "1", deadline_in(CIB_QUERY_MS)), 0);
-    assert_int_not_equal(attr_set("rha-test", nullptr, deadline_in(CIB_QUERY_MS)), 0);
+    assert_true(write_is_undelivered("1"));
+    assert_true(write_is_undelivered(nullptr));
     assert_int_equal(attr_is_anywhere("rha-test", "1", test_deadline(), &found), -ENOTCONN);
     assert_attribute(-ENOTCONN, nullptr);
 }
