@@ -10,7 +10,6 @@ import pytest
 
 from cluster.helpers.backup_kit import BACKUPS, DATA, NODES
 from cluster.helpers.example import REDIS
-from valkey import named
 
 RESTORE_STEPS = {
     "copy": "Copying /",
@@ -121,7 +120,7 @@ def test_a_fault_during_a_backup(backup_cluster, fault, step):
     found = [f"{BACKUPS}/{name}" for name in backup_cluster.files("n1") if name.endswith(".rdb")]
     states = [backup_cluster.query_file("n1", path, "GET", "state") for path in found]
     if result.returncode == 0:
-        assert states == ["modified"] and named(found[0]) in result.stdout
+        assert states == ["modified"] and found[0] in result.stdout
     elif fault == "KILL":
         assert states in (["good"], ["good", "modified"], ["modified"])
     else:

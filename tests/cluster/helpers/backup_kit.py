@@ -13,10 +13,10 @@ from cluster.helpers.example import REDIS
 from cluster.helpers.harness import Cluster
 from cluster.helpers.setup_steps import run_setup
 from documents import commands
-from valkey import SERVER
+from valkey import SERVER, named
 
 NODES = ("n1", "n2", "n3")
-DATA, BACKUPS, CONF = "/var/lib/redis", "/var/backups/redis", "/etc/redis/redis.conf"
+DATA, BACKUPS, CONF = "/var/lib/redis", named("/var/backups/redis"), "/etc/redis/redis.conf"
 LONG = 400  # seconds
 FILL = (
     "for i = 1, ARGV[1] do local parts = {} for j = 1, 25 do"
