@@ -7,14 +7,17 @@ identified by its PID and start time, so a reused PID is never mistaken for it.
 """
 
 import ctypes
+import errno
 import os
 import select
 import signal
+import time
 from pathlib import Path
 
 MS_RDONLY, MS_NOSUID, MS_NODEV, MS_NOEXEC = 1, 2, 4, 8
 MS_REMOUNT, MS_BIND, MS_MOVE, MS_REC = 32, 4096, 8192, 16384
 MS_SLAVE, CLONE_NEWNS, CLONE_NEWCGROUP = 1 << 19, 1 << 17, 1 << 25
+UNMOUNT_TIMEOUT = 5  # Seconds
 
 _libc = ctypes.CDLL(None, use_errno=True)
 
@@ -59,9 +62,13 @@ def hide(directory):
 
 
 def unmount(target):
-    if _libc.umount2(os.fsencode(target), 0) != 0:
+    """A child that another thread has just forked keeps our closed descriptors until its exec."""
+    end = time.monotonic() + UNMOUNT_TIMEOUT
+    while _libc.umount2(os.fsencode(target), 0) != 0:
         code = ctypes.get_errno()
-        raise OSError(code, f"unmount: {os.strerror(code)}", str(target))
+        if code != errno.EBUSY or time.monotonic() > end:
+            raise OSError(code, f"unmount: {os.strerror(code)}", str(target))
+        time.sleep(0.01)
 
 
 def pid_seen_by_host():
