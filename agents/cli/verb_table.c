@@ -432,7 +432,7 @@ const struct verb verb_table[] = {
                  .help =
                      "Use `standard`, `fast` or `durable`. `standard` is `--haproxy --sentinel`. "
                      "`fast` adds `--fast-failover --vrrp`. `durable` is `fast` without Sentinel, "
-                     "with `--synchronous`, `appendonly yes` and `appendfsync always`."},
+                     "with `--synchronous` and `appendonly yes`."},
                 {.name = "address",
                  .value = "IP/BITS",
                  .help =

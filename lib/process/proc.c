@@ -236,6 +236,15 @@ int64_t proc_major_faults(const struct proc_id *id)
     return read_stat(id->pid, &line) ? 0 : line.major_faults;
 }
 
+uint64_t proc_written_bytes(const struct proc_id *id)
+{
+    static const char key[] = "\nwrite_bytes:";
+    cleanup_free char *path = xasprintf("/proc/%d/task/%d/io", id->pid, id->pid), *text = nullptr;
+    const char *line = file_read(path, STAT_MAX, &text) < 0 ? nullptr : strstr(text, key);
+
+    return line ? strtoull(line + strlen(key), nullptr, 10) : 0;
+}
+
 uint64_t proc_sched_time_ns(const struct proc_id *id)
 {
     cleanup_free char *text = nullptr;

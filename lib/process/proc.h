@@ -49,6 +49,8 @@ bool proc_is_stuck(const struct proc_id *id);
 bool proc_awaits_disk(const struct proc_id *id);
 /* Returns how often the main thread has had to read a page from a disk, or 0 if that is unknown. */
 int64_t proc_major_faults(const struct proc_id *id);
+/* Returns the bytes that its main thread has written to files on a disk, or 0 if unknown. */
+uint64_t proc_written_bytes(const struct proc_id *id);
 /*
  * Returns the nanoseconds that the main thread has spent running or waiting for a CPU, or 0 if
  * unknown.

@@ -289,12 +289,6 @@ bool redis_conf_is_persistent(const struct redis_conf *conf)
     return *save_points || redis_conf_equals(conf, "appendonly", "yes");
 }
 
-bool redis_conf_syncs_every_write(const struct redis_conf *conf)
-{
-    return redis_conf_equals(conf, "appendonly", "yes") &&
-           redis_conf_equals(conf, "appendfsync", "always");
-}
-
 char *redis_conf_save_points(const struct redis_conf *conf)
 {
     if (!conf || !conf->has_save_points)

@@ -66,8 +66,6 @@ int redis_conf_number(const struct redis_conf *conf, const char *key, int min, i
                       int fallback);
 /* Returns true if AOF or RDB persistence is enabled. RDB snapshots are enabled by default. */
 bool redis_conf_is_persistent(const struct redis_conf *conf);
-/* Returns true for `appendonly yes` and `appendfsync always`, as in the profile `durable`. */
-bool redis_conf_syncs_every_write(const struct redis_conf *conf);
 /* Returns the save points of the `save` lines, as a value for CONFIG SET. The caller frees it. */
 char *redis_conf_save_points(const struct redis_conf *conf);
 /*

@@ -43,6 +43,7 @@ class Node:
         environment = {
             "LD_PRELOAD": str(library),
             "SYNCED_LOG": str(self.log),
+            "SYNC_FAILURE": str(directory / "failure"),
             "ASAN_OPTIONS": "detect_leaks=0:verify_asan_link_order=0",
         }
         os.chown(directory, NOBODY, NOBODY)
@@ -139,6 +140,7 @@ def write_until(node, stop, number):
     "program, options",
     [
         pytest.param(REDIS, "--appendfsync no", marks=pytest.mark.gate, id="no-fsync"),
+        pytest.param(REDIS, "--appendfsync everysec", id="everysec"),
         *(pytest.param(path, "--appendfsync always --io-threads 4", id=Path(path).name) for path in OTHER_SERVERS),
     ],
 )
@@ -159,6 +161,19 @@ def test_no_watermark_is_ahead_of_the_disk(start, program, options):
         finally:
             stop.set()
     assert ([client.result() for client in clients], ahead) == ([None] * len(clients), [])
+
+
+def test_a_failed_sync_ends_the_server_and_gets_no_watermark(start):
+    """Another gate would find the pages clean, and take them for synced."""
+    node = start(REDIS, "--appendfsync", "no")
+    node.call("SET", "before", 1)
+    before = node.offset()
+    until(lambda: node.mark()[1] == before, "the watermark has the write")
+    (node.directory / "failure").touch()
+    with suppress(OSError):
+        node.call("SET", "later", 1)
+    until(lambda: node.server.poll() or node.mark()[1] > before, "the gate has decided")
+    assert (node.server.poll(), node.mark()[1]) == (-signal.SIGKILL, before)
 
 
 @pytest.mark.parametrize("first", ["PING", "BGSAVE"])

@@ -12,8 +12,8 @@
  * These are defined on the command line:
  *   NODES, EPOCHS   The size of the model. Epoch 1 has begun, on the servers 0 to SERVERS - 1.
  *   CRASHES         How often a server may lose its memory.
- *   DISKS           If 1, servers restart from an AOF with `appendfsync always`, which may be
- *                   damaged, and their gates write watermarks.
+ *   DISKS           If 1, servers restart from the synced part of an AOF, which may be damaged, and
+ *                   their gates write watermarks.
  *   REPLACEMENTS    If 1, a crash may also erase the node's epoch file.
  *   CLAIMANTS       The set of nodes that may claim, in one hexadecimal digit per epoch from 2 on.
  *   CHANGES         The set of servers that an epoch may add or remove, likewise. If it has
@@ -61,11 +61,10 @@ byte claimed[EPOCHS + 1], votes[EPOCHS + 1];
 byte confirmers[EPOCHS + 1], copies[EPOCHS + 1], closed, acknowledged;
 
 #if DISKS
-byte aof[NODES];      /* The position that the file really has. Nobody can read that from it. */
+byte aof[NODES];      /* The position that the file has on disk. Nobody can read that from it. */
 bool loaded[NODES];   /* The server has that data, but does not know its position. */
 bool damaged[NODES];  /* The file was found to lack some of the watermark's extent. */
 byte watermark[NODES];  /* The position that its gate has last synced. */
-#define IS_ON_DISK(i) (loaded[i] || aof[i] == position[i])
 #define OFFER(i)      (loaded[i] && !damaged[i] -> watermark[i] : position[i])
 #define HAS_WATERMARK(i, e) (watermark[i] == WRITTEN(e) || (!RULE(record) && aof[i] == WRITTEN(e)))
 #define IS_HELPING(i, e)  (HAS_WATERMARK(i, e) && (promised[i] == (e) || !RULE(reread)))
@@ -73,7 +72,6 @@ byte watermark[NODES];  /* The position that its gate has last synced. */
 #define HAS_PRIMARY(e)    (HAS(copies[e], primary[e]) || !RULE(own_record))
 #define DATASET(i)    (loaded[i] -> DATA(aof[i]) : DATA(position[i]))
 #else
-#define IS_ON_DISK(i) true
 #define OFFER(i)      position[i]
 #define IS_HELPING(i, e)  (upstream[i] == primary[e] && accepted[i] == OPEN(e))
 #define MAY_CONFIRM(i, e) (HAS(confirmers[e], i) && IS_REPLICA(i) && position[i] == WRITTEN(e))
@@ -233,7 +231,7 @@ inline confirm(i, e) {
 /* A gate may be late, and write a watermark for an epoch that its node has ended since. */
 inline write_watermark(i) {
     position[i] > watermark[i] && EPOCH(position[i]) == EPOCH(accepted[i]) &&
-        (aof[i] == position[i] || IS_PRIMARY(i) || !RULE(first_aof)) ->
+        (aof[i] == position[i] || (IS_PRIMARY(i) -> !RULE(fsync) : !RULE(first_aof))) ->
     watermark[i] = position[i];
     damaged[i] = false
 }
@@ -319,7 +317,7 @@ inline begin_epoch(i, e) {
     claimed[e] = 0;
     votes[e] = 0;
 #if DISKS
-    aof[i] = (loaded[i] || DATA(aof[i]) == inherited[e] -> START(e) + RULE(fsync) : aof[i]);
+    aof[i] = (loaded[i] || DATA(aof[i]) == inherited[e] -> START(e) : aof[i]);
     loaded[i] = false;
     crashes = (begun == BIT(EPOCHS + 1) - 2 -> 0 : crashes); /* No claim could use their results. */
 #endif
@@ -332,7 +330,7 @@ inline begin_epoch(i, e) {
 inline promote(i, e) {
     MAY_BEGIN(i, e) && (IS_SEALED(i) || (IS_PRIMARY(i) && HAS(closed, parent[e]))) &&
         (MAJORITY(votes[e], parent[e]) || (votes[e] && !RULE(majority))) &&
-        (OFFER(i) == claimed[e] || !RULE(recheck)) && IS_ON_DISK(i) ->
+        (OFFER(i) == claimed[e] || !RULE(recheck)) ->
     proven = proven | BIT(e);
     begin_epoch(i, e)
 }
@@ -376,7 +374,7 @@ inline normalize() {
         fi
     }
     for (k : 0 .. NODES - 1) {
-        aof[k] = (!crashes && RULE(record) && IS_REPLICA(k) && position[k] -> position[k] : aof[k])
+        aof[k] = (!crashes && RULE(record) && position[k] -> position[k] : aof[k])
     }
     skip
 }
@@ -397,7 +395,7 @@ proctype server(byte i) provided (MAY_FAIL) {
     :: STEP(replace_machine(i))
     :: STEP(crashes -> restart_at(i, 0))
 #if DISKS
-    :: STEP(IS_REPLICA(i) && position[i] -> aof[i] = position[i]) /* The file catches up. */
+    :: STEP(position[i] -> aof[i] = position[i]) /* The file is synced. */
     :: STEP(!RULE(no_rewrite) && !position[i] && !loaded[i] -> aof[i] = 0)
     :: STEP(write_watermark(i))
     :: STEP(close_by_watermark(i))
@@ -444,7 +442,7 @@ init {
             accepted[i] = (i < SERVERS -> OPEN(1) : 0);
             intact[i] = true;
 #if DISKS
-            aof[i] = (RULE(fsync) -> position[i] : START(1));
+            aof[i] = START(1);
             watermark[i] = START(1);
 #endif
             run server(i);

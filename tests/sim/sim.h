@@ -130,7 +130,7 @@ enum sim_persistence {
 enum sim_profile {
     PROFILE_ASYNCHRONOUS,
     PROFILE_SYNCHRONOUS,
-    PROFILE_DURABLE, /* Synchronous, with an AOF and `appendfsync always` */
+    PROFILE_DURABLE, /* Synchronous, with an AOF */
     PROFILES
 };
 
@@ -161,7 +161,7 @@ struct sim_write {
     uint64_t ticket;                /* Its place in the gate's barrier */
     unsigned copies;                /* Mask of replicas that had it when they answered the gate */
     uint64_t copied_at;             /* When the last of them first did so */
-    uint64_t on_disk_at[SIM_NODES]; /* When their copies count, with `appendfsync always` */
+    uint64_t on_disk_at[SIM_NODES]; /* When their copies count, in a durable cluster */
     struct sim_acknowledgment acknowledgment[MODES];
 };
 
@@ -232,6 +232,7 @@ struct sim_gate {
     struct recorder recorder;
     uint32_t shift;   /* That of the stream which the recorder has last seen */
     uint64_t syncing; /* Identifies the write of the watermark that is in progress */
+    uint64_t syncing_since;
     /* The replies to these writes are held from `first` on, and in transit from `unread` on. */
     size_t first, unread, end;
     uint16_t pending[SIM_WRITES];
@@ -273,6 +274,9 @@ struct sim_server {
     uint32_t unconfirmed_from; /* Index into sim.write */
     int disk_stream;
     uint32_t disk_length;
+    uint32_t synced_length; /* In a durable cluster, this much of the AOF survives a power failure */
+    bool replaces_aof;      /* The next AOF on disk is a new one, with a base file of this length: */
+    uint32_t base_length;
     uint64_t rewrites_until; /* The end of an ordinary rewrite of the AOF */
     bool is_truncated;  /* Its files have lost data, whether or not the epoch file shows that */
     bool had_files;     /* It found data files at its start */
@@ -486,7 +490,7 @@ struct sim {
     struct sim_standby standby;
     unsigned no_heartbeats; /* Mask of nodes whose daemons send neither heartbeats nor probes */
     enum sim_persistence persistence;
-    bool syncs_every_write;
+    bool syncs_every_write; /* The servers have `appendfsync always` */
     uint64_t aof_delay, score_delay; /* A scenario adds these to the random delays */
     enum sim_limit limit;
     bool lossless;       /* A scenario forbids every loss, in both modes */
@@ -611,10 +615,10 @@ static inline bool sim_lacks_server(const struct sim *sim, int node)
     return node >= sim_servers(sim);
 }
 
-/* Returns true in synchronous mode with `appendfsync always`. */
+/* Returns true in synchronous mode with an AOF. */
 static inline bool sim_is_durable(const struct sim *sim)
 {
-    return sim->vip.uses_gate && sim->syncs_every_write;
+    return sim->vip.uses_gate && sim->persistence == SIM_AOF;
 }
 
 /* Returns true if the node is powered on and not frozen. */
@@ -672,6 +676,7 @@ void server_start(struct sim *sim, int node);
 void server_end(struct sim *sim, int node, bool clean, bool power);
 bool server_runs(const struct sim *sim, int node);
 void server_sync_aof(struct sim *sim, int node);
+void server_lose_unsynced(struct sim *sim, int node);
 bool server_accepts(const struct sim *sim, int node);
 bool server_is_full(const struct sim *sim, int node);
 void server_command(struct sim *sim, int node, const struct protocol_effect *command, bool *done);

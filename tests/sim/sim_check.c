@@ -396,6 +396,8 @@ void check_kill(struct sim *sim, int node)
                          server->responsive_since + 1500 * MS < sim->now;
     bool has_only_files = sim_is_durable(sim) && server->emptied && !server->length;
 
+    if (sim_is_durable(sim) && sim->now < n->disk_stalls_until && server->role == MEMBER_ROLE_PRIMARY)
+        return; /* Its gate cannot sync, and the replicas have all that it has acknowledged. */
     if (is_paused && is_responsive && !has_only_files && !has_just_woken(sim, node))
         sim_violation(sim, "no needless kill", "n%d was killed although responsive and paused",
                       node + 1);

@@ -575,7 +575,7 @@ static void begin_fault(struct sim *sim, struct sim_fault *fault)
     sim->last_fault_at = sim->now;
     sim->was_healthy = check_is_healthy(sim);
     sim->lacked_aof = false;
-    for (int i = 0; i < sim_servers(sim) && sim->syncs_every_write; i++)
+    for (int i = 0; i < sim_servers(sim) && sim_is_durable(sim); i++)
         sim->lacked_aof |= sim->now < sim->node[i].server.aof_complete_at;
     sim->vip.holders_at_fault = vip_holders(sim);
     sim->faulted_primary = sim->last_primary;

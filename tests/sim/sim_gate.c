@@ -69,7 +69,7 @@ void gate_observe_write(struct sim *sim, uint32_t number)
 
     if (!gate_runs(sim, node) || !gate->barrier.has_session || gate->barrier.is_stalled)
         return;
-    if (sim->syncs_every_write)
+    if (sim_is_durable(sim))
         sim->write[number].on_disk_at[node] = sim->node[node].server.aof_complete_at;
     gate->pending[gate->end++] = (uint16_t)number;
     sim_at(sim, draw_arrival(sim), EV_GATE_READ, node)->a = gate->end;
@@ -157,6 +157,7 @@ static void update_watermark(struct sim *sim, int node)
         struct sim_event *event = sim_at(sim, MAX(done, n->disk_stalls_until), EV_GATE_SYNC, node);
 
         event->b = gate->syncing = ++sim->gate_queries;
+        gate->syncing_since = sim->now;
         event->c = (uint64_t)gate->recorder.on_disk.offset + gate->shift;
     }
     barrier_on_watermark(&gate->barrier, recorder_confirm(&gate->recorder, n->watermark.ended));
@@ -169,6 +170,9 @@ static void complete_write(struct sim *sim, int node, uint32_t extent)
     struct sim_node *n = &sim->node[node];
     struct recorder_mark mark = n->gate.recorder.written;
 
+    if (n->server.up)
+        server_sync_aof(sim, node);
+    n->server.synced_length = MAX(n->server.synced_length, MIN(extent, n->server.disk_length));
     n->watermark.position = (struct quorum_position){mark.epoch, (uint64_t)mark.offset};
     n->watermark.extent = extent;
     n->watermark.is_damaged = !n->server.live && n->server.disk_length < extent;
@@ -264,7 +268,7 @@ static void record_copies(struct sim *sim, const struct sim_gate *gate, int repl
         if (!data_has(sim, server->stream, server->length, gate->pending[i]))
             continue;
         if (!(write->copies >> replica & 1) || write->on_disk_at[replica] > sim->now)
-            write->on_disk_at[replica] = sim->syncs_every_write ? server->aof_complete_at : 0;
+            write->on_disk_at[replica] = sim_is_durable(sim) ? server->aof_complete_at : 0;
         if (!(write->copies >> replica & 1)) {
             write->copies |= 1U << replica;
             write->copied_at = sim->now;
@@ -440,6 +444,7 @@ static void apply_orders(struct sim *sim, int node)
                                     .replid = {(char)given->replid.byte[0]},
                                     .is_durable = given->is_durable,
                                     .has_abandoned_aof = given->has_abandoned_aof,
+                                    .awaits_work = given->awaits_work,
                                     .required = given->required,
                                     .on_disk = (int64_t)given->on_disk};
     unsigned targets = 1U << node;
@@ -483,19 +488,23 @@ static void configure(struct sim *sim, int node)
     gate->outdated_at = 0;
     protocol_gate_orders(p, &gate->orders);
     apply_orders(sim, node);
+
+    uint64_t syncing_ms = gate->recorder.is_writing ? (sim->now - gate->syncing_since) / MS : 0;
+
     event.kind = PROTOCOL_EVENT_GATE;
     event.gate = (struct protocol_gate){
         .is_known = true,
         .port = SIM_GATE_PORT,
         .is_stalled = gate->barrier.is_stalled,
-        .awaits_disk = barrier_is_stalled_by_watermark(&gate->barrier),
+        .syncing_ms = syncing_ms,
+        .overdue_ms = syncing_ms,
         .ended = gate->barrier.orders.ended,
         .watermark_epoch = gate->recorder.synced.epoch,
         .released = {gate->barrier.released_epoch, (uint64_t)gate->barrier.released_offset}};
     if (!p->gate.is_known || p->gate.ended != event.gate.ended ||
         p->gate.watermark_epoch != event.gate.watermark_epoch ||
         p->gate.is_stalled != event.gate.is_stalled ||
-        p->gate.awaits_disk != event.gate.awaits_disk ||
+        p->gate.syncing_ms != event.gate.syncing_ms ||
         p->gate.released.offset != event.gate.released.offset)
         watch_event(sim, node, &event);
 }
@@ -552,7 +561,7 @@ static void poll_gate(struct sim *sim, int node)
 /* Until a majority of a durable epoch's servers has its data on disk, no other can be added. */
 static bool awaits_first_aof(const struct sim *sim)
 {
-    for (int primary = 0; primary < sim_servers(sim) && sim->syncs_every_write; primary++) {
+    for (int primary = 0; primary < sim_servers(sim) && sim_is_durable(sim); primary++) {
         const struct quorum_servers *servers = newest_servers(&sim->node[primary].watch.protocol);
         size_t writing = 0;
 
@@ -576,7 +585,7 @@ static bool must_acknowledge(const struct sim *sim)
         bool is_usable = sim->node[i].watch.running && sim->now >= server->refuses_until;
         bool is_exhausted = server->length == SIM_WRITES || sim->write_count == SIM_WRITES;
 
-        if (sim->syncs_every_write && sim->now < server->aof_complete_at)
+        if (sim_is_durable(sim) && sim->now < server->aof_complete_at)
             is_usable = false;
         if (server_accepts(sim, i) && (!is_usable || is_exhausted))
             return false;

@@ -212,8 +212,10 @@ static const char *find_violation(const struct sim *sim, const struct loss *loss
 {
     const struct sim_promotion *promotion = loss->promotion;
     uint64_t acknowledged_at = loss->acknowledgment->at;
+    /* WAIT says nothing about disks. Only a server's own syncs extend that to direct clients. */
+    bool is_covered = loss->mode == MODE_GATE || !sim_is_durable(sim) || sim->syncs_every_write;
 
-    if (sim->lossless)
+    if (sim->lossless && is_covered)
         return "no write is lost";
     if (follows_single_fault(sim, MAX(promotion->at, acknowledged_at)))
         return "write survives a single fault";
@@ -258,7 +260,7 @@ static const char *find_synchronous_violation(const struct sim *sim, const struc
         return PROOF_INVARIANT;
     if (loss->class == LOSS_FORCED)
         return nullptr;
-    if (sim->syncs_every_write && (have_disks_survived(sim) || liveness_forbids_operator(sim)))
+    if (sim_is_durable(sim) && (have_disks_survived(sim) || liveness_forbids_operator(sim)))
         return "durable write survives";
     if (loss->class == LOSS_COPY_EXISTED)
         return loss->in_memory ? "promotion waits for a majority" : "copy on disk survives";

@@ -445,6 +445,7 @@ void node_power_off(struct sim *sim, int node)
     if (sim->now < n->ring_at + 30 * SECOND && sim_chance(sim, 50))
         n->sequence = n->sequence_on_disk;
     server_end(sim, node, false, true);
+    server_lose_unsynced(sim, node);
     gate_end(sim, node);
     n->unclean = runs_resource(sim, node) && sim->fence_device != FENCE_QUICK;
     n->up = n->corosync = n->frozen = false;

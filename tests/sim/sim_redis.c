@@ -133,7 +133,7 @@ void server_start(struct sim *sim, int node)
 
     server->up = true;
     server->hung = server->stopped = server->paused = server->script = server->live = false;
-    server->epoch_pending = server->has_replid2 = false;
+    server->epoch_pending = server->has_replid2 = server->replaces_aof = false;
     server->run = ++sim->run_counter;
     server->up_since = sim->now;
     server->aof_complete_at = server->refuses_until = server->rejects_until = server->flaky_until =
@@ -149,6 +149,7 @@ void server_start(struct sim *sim, int node)
     memset(server->has_replica, 0, sizeof(server->has_replica));
     server->stream = server->disk_stream;
     server->length = server->disk_length;
+    server->synced_length = MIN(server->synced_length, server->disk_length);
     server->saved_at = sim->now;
     server->had_files = server->disk_stream >= 0;
     server->from_shutdown = server->has_twins && server->had_files && !server->is_truncated &&
@@ -165,7 +166,7 @@ void server_start(struct sim *sim, int node)
                     : server->saved                                   ? PROTOCOL_FILES_CLEAN
                                                                       : PROTOCOL_FILES_UNCLEAN;
     /* Damage that the agent cannot notice is outside the guarantee of durable epochs. */
-    if (sim->syncs_every_write && server->is_truncated)
+    if (sim_is_durable(sim) && server->is_truncated)
         server->files = PROTOCOL_FILES_TRUNCATED;
     if (server->stream < 0) {
         server->stream = stream_new(sim, -1, 0);
@@ -209,6 +210,24 @@ void server_sync_aof(struct sim *sim, int node)
     server->is_truncated = server->is_truncated && !server->live;
     server->disk_stream = server->stream;
     server->disk_length = server->length;
+    if (server->replaces_aof)
+        server->synced_length = server->base_length;
+    server->replaces_aof = false;
+}
+
+/* In a power failure, a durable server's AOF can lose whatever its gate has not synced. */
+void server_lose_unsynced(struct sim *sim, int node)
+{
+    struct sim_server *server = &sim->node[node].server;
+
+    if (!sim_is_durable(sim) || sim->syncs_every_write || server->disk_stream < 0)
+        return;
+    if (server->disk_length > server->synced_length && sim_chance(sim, 80))
+        server->disk_length =
+            server->synced_length +
+            (uint32_t)sim_below(sim, server->disk_length - server->synced_length);
+    server->synced_length = server->disk_length;
+    sim_trace(sim, node, "its AOF ends at %d:%u", server->disk_stream, server->disk_length);
 }
 
 /* Determines what the data files contain after the process exits. */
@@ -234,7 +253,9 @@ static void keep_on_disk(struct sim *sim, int node, bool clean, bool power)
             break;
         }
         server_sync_aof(sim, node);
-        if (!power || sim->syncs_every_write || server->emptied)
+        if (clean)
+            server->synced_length = server->disk_length;
+        if (!power || sim->syncs_every_write || sim_is_durable(sim) || server->emptied)
             break;
         while (server->disk_length > 0 && is_fresh(sim, node) && sim_chance(sim, 80))
             server->disk_length--; /* appendfsync everysec */
@@ -486,7 +507,7 @@ void server_snapshot(const struct sim *sim, int node, struct info_snapshot *snap
     snapshot->aof = sim->persistence == SIM_AOF && !server->emptied;
     for (uint32_t i = 0; snapshot->aof && i < server->length; i++)
         snapshot->aof_size += stream->write[i] != SIM_PING;
-    snapshot->syncs_every_write = snapshot->should_sync = sim->syncs_every_write;
+    snapshot->syncs_every_write = snapshot->should_sync = sim->persistence == SIM_AOF;
     snapshot->saving = sim->now < MAX(server->aof_complete_at, server->rewrites_until);
     snapshot->rewrite = snapshot->saving ? PROTOCOL_REWRITE_ANY : PROTOCOL_REWRITE_NONE;
     snapshot->stored_s = server->had_files;

@@ -107,6 +107,8 @@ void server_store_full_sync(struct sim *sim, int node)
         replica->disk_stream = replica->stream; /* A full sync leaves its RDB file on disk. */
         replica->disk_length = replica->length;
     }
+    replica->replaces_aof = true;
+    replica->base_length = replica->length;
     if (sim->persistence == SIM_AOF)
         replica->aof_complete_at = sim->now + sim_delay(sim, 10 * MS, 8 * SECOND) + sim->aof_delay;
     sim_trace(sim, node, "full resync to %d:%u", replica->stream, replica->length);
@@ -420,7 +422,7 @@ bool server_event(struct sim *sim, const struct sim_event *event)
             server->disk_length = server->length;
             server->saved_at = sim->now;
         }
-        if (sim->syncs_every_write)
+        if (sim_is_durable(sim))
             server->rewrites_until = sim->now + sim_below(sim, SECOND);
         sim_at(sim, sim->now + sim_delay(sim, SECOND, 20 * SECOND), EV_SNAPSHOT, event->node);
         return true;

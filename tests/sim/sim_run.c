@@ -149,7 +149,7 @@ static void draw_schedule(struct sim *sim)
     }
     if (sim->options.profile == PROFILE_DURABLE) {
         sim->persistence = SIM_AOF;
-        sim->syncs_every_write = true;
+        sim->syncs_every_write = sim->seed % 8 == 0; /* As in a cluster of release 3.1.0 */
     }
     fault_generate(sim);
 }

@@ -332,7 +332,7 @@ static void test_durable_profile_syncs_every_write(void **state)
     assert_contains(render_cluster(), " node_down_after=1000 synchronous=true ");
     assert_contains(render_cluster(), "ocf:redis-ha:vrrp");
     assert_lacks(render_cluster(), "sentinel");
-    assert_contains(render("redis.conf"), "\nappendonly yes\nappendfsync always\n");
+    assert_contains(render("redis.conf"), "\nappendonly yes\nappendfsync everysec\n");
     assert_lacks(render("redis.conf"), "appendonly no");
 }
 
@@ -352,8 +352,8 @@ static void test_partial_profile_is_refused(void **state)
     assert_true(plan_apply_profile(&plan, "durable"));
     assert_null(plan_profile_obstacle(&plan));
     plan.has.redis = true;
-    assert_contains(plan_profile_obstacle(&plan), "appendfsync always");
-    plan.fsyncs_always = true;
+    assert_contains(plan_profile_obstacle(&plan), "appendonly yes");
+    plan.has_aof = true;
     assert_null(plan_profile_obstacle(&plan));
     plan.vip.ip = nullptr;
     assert_contains(plan_profile_obstacle(&plan), "--address");
@@ -501,7 +501,7 @@ static void test_second_redis_shares_haproxy_and_the_vip(void **state)
                     ":::6391 v4v6 transparent\n    bind 192.0.2.10:6390 transparent\n");
     assert_contains(render("haproxy-second.cfg"), " cache-reads:replicas-of:cache ");
     assert_contains(render("redis.conf"), " -192.0.2.13\nport 6390\n");
-    assert_contains(render("redis.conf"), "\nappendfsync always\n");
+    assert_contains(render("redis.conf"), "\nappendonly yes\n");
     plan.front.shared_ip = nullptr;
     assert_lacks(render("haproxy-second.cfg"), "6390");
     assert_contains(render("redis.conf"), "bind * -::*\n");

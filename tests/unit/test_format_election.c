@@ -14,7 +14,7 @@
 static const struct piece state_sample[] = {
     FIXED(MAGIC_AND_VERSION),
     VALUE("01", kind, REDIS_MESSAGE_STATE),
-    LENGTH("b701"),
+    LENGTH("b801"),
     VALUE("0a3139322e302e322e3131", address.host, "192.0.2.11"),
     VALUE("1280", address.port, 0x8012),
     VALUE("13000000000000000000000000000000000000000000000000000000000000ff",
@@ -157,6 +157,7 @@ static const struct piece state_sample[] = {
     VALUE("b1000080", state.upstream, 0x800000b1),
     VALUE("b2000080", state.newest.upstream, 0x800000b2),
     FLAG(state.newest.is_final),
+    FLAG(state.is_at_work),
     {},
 };
 #undef RECORD
@@ -267,6 +268,20 @@ static void state_follows_the_heartbeat_in_an_interim_ring(void **unused)
     assert_string_equal(written + strlen(header), state);
 }
 
+static void state_of_release_3_1_0_ends_earlier(void **unused)
+{
+    struct redis_message message = {.kind = REDIS_MESSAGE_STATE,
+                                    .state = {.newest.is_final = true, .is_at_work = true}};
+    uint8_t bytes[SAMPLE_SIZE];
+    int length = redis_message_encode(&message, bytes, sizeof(bytes)) - 1;
+
+    bytes[4] = (uint8_t)length;
+    bytes[5] = (uint8_t)(length >> 8);
+    assert_int_equal(redis_message_decode(bytes, (size_t)length, &message), length);
+    assert_true(message.state.newest.is_final);
+    assert_false(message.state.is_at_work);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -275,6 +290,7 @@ int main(void)
         BINARY_TEST(request, struct redis_message, message),
         BINARY_TEST(heartbeat, struct redis_heartbeat, heartbeat),
         cmocka_unit_test(datagram_is_sender_heartbeat_and_code),
+        cmocka_unit_test(state_of_release_3_1_0_ends_earlier),
         cmocka_unit_test(state_follows_the_heartbeat_in_an_interim_ring),
     };
 

@@ -128,15 +128,6 @@ static void durable_release_needs_watermarks_of_both(void **state)
     barrier_on_watermark(&barrier, 9);
     barrier_on_confirmation(&barrier, 0, 10);
     assert_false(is_released());
-    assert_false(barrier_is_stalled_by_watermark(&barrier));
-    query(PRIMARY("a", 10)); /* The barrier notices the last progress. */
-    now_us += BARRIER_LIMIT_US;
-    query(PRIMARY("a", 24));
-    assert_false(barrier_is_stalled_by_watermark(&barrier));
-    barrier_on_confirmation(&barrier, 0, 24);
-    assert_false(barrier_is_stalled_by_watermark(&barrier));
-    barrier_on_confirmation(&barrier, 1, 24);
-    assert_true(barrier_is_stalled_by_watermark(&barrier));
     barrier_on_watermark(&barrier, 10);
     assert_true(is_released());
 }
@@ -212,6 +203,32 @@ static void stall_lasts_while_replicas_are_late(void **state)
     assert_false(barrier.is_stalled);
 }
 
+static bool is_stalled_at(int64_t time_us)
+{
+    now_us = time_us;
+    query(PRIMARY("a", 10));
+    return barrier.is_stalled;
+}
+
+static void the_time_limit_begins_when_slow_work_ends(void **state)
+{
+    barrier.orders.awaits_work = true;
+    assert_false(is_stalled_at(3 * BARRIER_LIMIT_US));
+    barrier.orders.awaits_work = false;
+    assert_false(is_stalled_at(4 * BARRIER_LIMIT_US - 1));
+    assert_true(is_stalled_at(4 * BARRIER_LIMIT_US));
+    barrier.orders.awaits_work = true;
+    assert_true(is_stalled_at(4 * BARRIER_LIMIT_US + 1));
+}
+
+static void slow_work_is_not_waited_for_forever(void **state)
+{
+    barrier.orders.awaits_work = true;
+    assert_false(is_stalled_at(BARRIER_WORK_US - 1));
+    assert_false(is_stalled_at(BARRIER_WORK_US));
+    assert_true(is_stalled_at(BARRIER_WORK_US + BARRIER_LIMIT_US));
+}
+
 static void replicas_that_advance_cause_no_stall(void **state)
 {
     hold_at(1000);
@@ -279,6 +296,8 @@ int main(void)
         cmocka_unit_test_setup(lost_connection_forgets_confirmations, setup),
         cmocka_unit_test_setup(stall_lasts_while_replicas_are_late, setup),
         cmocka_unit_test_setup(replicas_that_advance_cause_no_stall, setup),
+        cmocka_unit_test_setup(the_time_limit_begins_when_slow_work_ends, setup),
+        cmocka_unit_test_setup(slow_work_is_not_waited_for_forever, setup),
         cmocka_unit_test_setup(window_follows_the_rate_of_confirmed_requests, setup),
         cmocka_unit_test_setup(busy_primary_causes_no_stall, setup),
         cmocka_unit_test_setup(full_ring_releases_nothing_early, setup),

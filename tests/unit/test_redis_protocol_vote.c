@@ -64,12 +64,12 @@ static void restart_in_durable_epoch(void)
     inject(1010, event);
 }
 
-static bool gate_knows_abandoned_aof(void)
+static struct protocol_gate_orders gate_orders(void)
 {
     struct protocol_gate_orders orders;
 
     protocol_gate_orders(&machine, &orders);
-    return orders.has_abandoned_aof;
+    return orders;
 }
 
 static void gate_learns_of_a_first_rewrite(void **unused)
@@ -77,10 +77,10 @@ static void gate_learns_of_a_first_rewrite(void **unused)
     start_as_primary();
     restart_in_durable_epoch();
     inject_snapshot(1010);
-    assert_false(gate_knows_abandoned_aof());
+    assert_false(gate_orders().has_abandoned_aof);
     snapshot.rewrite = PROTOCOL_REWRITE_FIRST;
     inject_snapshot(1020);
-    assert_true(gate_knows_abandoned_aof());
+    assert_true(gate_orders().has_abandoned_aof);
 }
 
 static void server_without_the_settings_cannot_serve(void **unused)
@@ -89,8 +89,82 @@ static void server_without_the_settings_cannot_serve(void **unused)
     restart_in_durable_epoch();
     snapshot.syncs_every_write = false;
     inject_snapshot(1010);
-    assert_true(gate_knows_abandoned_aof());
+    assert_true(gate_orders().has_abandoned_aof);
     assert_true(protocol_cannot_serve(&machine));
+}
+
+/* Starts a durable primary whose replicas count, and have just passed the test of their disks. */
+static void start_as_durable_primary(void)
+{
+    start_as_primary();
+    restart_in_durable_epoch();
+    inject_ring(1010, 1, 3, true);
+    inject_snapshot(1010);
+    for (uint32_t node = 2; node <= 3; node++) {
+        peer[node].newest = disk.timelines[0];
+        peer[node].vote = (struct redis_vote){.is_open = true, .accepted = {1, QUORUM_ALL}};
+        peer[node].has_synced = true;
+        inject_state(1020, node, &peer[node]);
+    }
+}
+
+static void inject_sync(uint64_t now, uint64_t syncing_ms, uint64_t overdue_ms)
+{
+    inject(now, (struct protocol_event){.kind = PROTOCOL_EVENT_GATE,
+                                        .gate = {.is_known = true,
+                                                 .port = 1,
+                                                 .watermark_epoch = 1,
+                                                 .syncing_ms = syncing_ms,
+                                                 .overdue_ms = overdue_ms}});
+}
+
+static void only_an_overdue_sync_is_a_hang(void **unused)
+{
+    start_as_durable_primary();
+    inject_sync(1030, 4 * config.down_after_ms, 0);
+    assert_int_equal(machine.server.state, MEMBER_SERVER_RESPONDING);
+    assert_true(gate_orders().awaits_work);
+    inject_sync(1040, 5 * config.down_after_ms, config.down_after_ms - 1);
+    assert_int_equal(machine.server.state, MEMBER_SERVER_RESPONDING);
+    assert_false(gate_orders().awaits_work);
+    inject_sync(1050, 5 * config.down_after_ms, config.down_after_ms);
+    assert_int_equal(machine.server.state, MEMBER_SERVER_RESPONDING); /* It may have been paused. */
+    inject_sync(1540, 6 * config.down_after_ms, config.down_after_ms);
+    assert_int_equal(machine.server.state, MEMBER_SERVER_HUNG);
+}
+
+static void gate_waits_for_a_replica_that_is_at_work(void **unused)
+{
+    start_as_durable_primary();
+    assert_false(gate_orders().awaits_work);
+    peer[2].is_at_work = true;
+    inject_state(1030, 2, &peer[2]);
+    assert_true(gate_orders().awaits_work);
+    peer[2].vote.has_rejected_writes = true;
+    inject_state(1040, 2, &peer[2]);
+    assert_false(gate_orders().awaits_work);
+}
+
+static void older_gate_gets_no_replicas_unless_the_server_syncs(void **unused)
+{
+    start_as_durable_primary();
+    assert_int_equal(gate_orders().replica[1], 2);
+    snapshot.syncs_every_write = false;
+    inject_snapshot(1030);
+    assert_int_equal(gate_orders().replica[1], 0);
+}
+
+static void replica_is_at_work_while_a_large_write_arrives(void **unused)
+{
+    start_as_replica();
+    restart_in_durable_epoch();
+    for (uint64_t now = 1010; now <= 1910; now += 300) {
+        snapshot.received_offset = snapshot.offset + now - 1010;
+        inject_snapshot(now);
+    }
+    assert_true(machine.outgoing.is_at_work);
+    inject_snapshot(2910);
+    assert_false(machine.outgoing.is_at_work);
 }
 
 static void emptied_server_may_not_replace_its_files(void **unused)
@@ -195,6 +269,10 @@ int main(void)
         cmocka_unit_test(claim_of_unknown_age_gives_no_vote),
         cmocka_unit_test(gate_learns_of_a_first_rewrite),
         cmocka_unit_test(server_without_the_settings_cannot_serve),
+        cmocka_unit_test(only_an_overdue_sync_is_a_hang),
+        cmocka_unit_test(gate_waits_for_a_replica_that_is_at_work),
+        cmocka_unit_test(older_gate_gets_no_replicas_unless_the_server_syncs),
+        cmocka_unit_test(replica_is_at_work_while_a_large_write_arrives),
         cmocka_unit_test(emptied_server_may_not_replace_its_files),
         cmocka_unit_test(watermark_closes_the_vote_after_the_promise),
         cmocka_unit_test(watermark_does_not_cover_an_epoch_without_any),

@@ -140,10 +140,8 @@ static void check_files(const struct facts *facts, const struct facts_node *node
 
 bool restarts_without_fsync(const struct facts *facts, const struct facts_node *node)
 {
-    const struct selfcheck *check = facts_selfcheck(node);
-
     return facts->wants_synchronous && facts->report.is_durable &&
-           (check->durable == 0 || check->skips_fsync_on_rewrite);
+           facts_selfcheck(node)->durable == 0;
 }
 
 /* A server that already runs without these settings has a finding of its own. */

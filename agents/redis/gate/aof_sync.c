@@ -12,12 +12,14 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
-#include <sys/param.h>
+#include <signal.h>
 
-/* After this, the server is asked again, in case it has exited. */
-constexpr int BUFFER_WAIT_MS = 200;
+/*
+ * After this, the server is asked again. With `appendfsync everysec`, it postpones a write while its
+ * own sync runs, and needs an event to notice the end of that.
+ */
+constexpr int BUFFER_WAIT_MS = 2;
 constexpr int PAUSE_MIN_US = 20;
-constexpr int PAUSE_MAX_US = 5000;
 
 /* ---- The files ---- */
 
@@ -58,7 +60,7 @@ static int await_files(struct aof_sync *sync, const struct aof_sync_request *req
 {
     struct deadline deadline = deadline_in(BUFFER_WAIT_MS);
 
-    for (useconds_t pause_us = PAUSE_MIN_US;; pause_us = MIN(2 * pause_us, PAUSE_MAX_US)) {
+    for (useconds_t pause_us = PAUSE_MIN_US;; pause_us *= 2) {
         int rc = open_files(sync, request, files);
 
         if (rc || !awaits_buffer(files, &request->position))
@@ -99,10 +101,27 @@ static bool are_outdated(const struct aof_files *files, const char *path)
 
 /* ---- The sync ---- */
 
-/* Returns 0 or -errno. A file that has vanished has been rewritten or deleted meanwhile. */
-static int sync_path(const char *path)
+/*
+ * Returns 0 or -errno. Linux reports a failure only once, and then takes the pages for written. So
+ * the server must not append to them, and its next start must read what the disk really has.
+ */
+static int sync_file(int fd, pid_t server)
 {
-    cleanup_close int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+    int rc = fdatasync(fd) < 0 ? -errno : 0;
+
+    if (!rc)
+        return 0;
+    log_error("killing the server, because a sync of its AOF has failed");
+    if (server > 0)
+        (void)kill(server, SIGKILL);
+    (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+    return rc;
+}
+
+/* Returns 0 or -errno. */
+static int sync_directory(const char *path)
+{
+    cleanup_close int fd = open(path, O_RDONLY | O_CLOEXEC | O_DIRECTORY);
 
     if (fd < 0)
         return -ENODATA;
@@ -110,34 +129,39 @@ static int sync_path(const char *path)
 }
 
 /* Redis syncs a former last file only in the background, and before 7.0.3 no directory. */
-static int sync_all(const char *path, const struct aof_files *files)
+static int sync_all(const struct aof_sync_request *request, const struct aof_files *files)
 {
     const struct strlist *paths = &files->manifest.paths;
-    cleanup_free char *copy = xstrdup(path);
+    cleanup_free char *copy = xstrdup(request->path);
     char *directory = dirname(copy);
     int rc = 0;
 
-    for (size_t i = 0; i < paths->count && !rc; i++)
-        rc = sync_path(paths->item[i]);
+    for (size_t i = 0; i < paths->count && !rc; i++) {
+        cleanup_close int fd = open(paths->item[i], O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+
+        /* A file that has vanished has been rewritten or deleted meanwhile. */
+        rc = fd < 0 ? -ENODATA : sync_file(fd, request->server_pid);
+    }
     if (!rc)
-        rc = sync_path(directory);
+        rc = sync_directory(directory);
     if (!rc && files->manifest.base)
-        rc = sync_path(dirname(directory));
+        rc = sync_directory(dirname(directory));
     return rc;
 }
 
 /* Syncs the files up to `extent`, and takes them over if they are new. Returns 0 or -errno. */
-static int sync_files(struct aof_sync *sync, const char *path, struct aof_files *files,
-                      uint64_t extent)
+static int sync_files(struct aof_sync *sync, const struct aof_sync_request *request,
+                      struct aof_files *files, uint64_t extent)
 {
     bool is_same = has_same_files(&sync->files, files);
-    int rc;
+    int rc = 0;
 
     if (is_same && extent == sync->extent)
         return 0;
-    if (sync->files.last_fd >= 0 && fdatasync(sync->files.last_fd) < 0)
-        return -errno;
-    rc = is_same ? 0 : sync_all(path, files);
+    if (sync->files.last_fd >= 0)
+        rc = sync_file(sync->files.last_fd, request->server_pid);
+    if (!rc && !is_same)
+        rc = sync_all(request, files);
     if (rc)
         return rc;
     sync->extent = extent;
@@ -166,8 +190,10 @@ static int check_and_sync(struct aof_sync *sync, const struct aof_sync_request *
     int rc = await_files(sync, request, files);
 
     /* Files that were readable before have been tampered with. */
+    if (rc == -EACCES && (request->needs_sync || sync->files.last_fd >= 0))
+        return -ENODATA;
     if (rc == -EACCES)
-        return sync->files.last_fd < 0 ? skip_unreadable(sync, request->path) : -ENODATA;
+        return skip_unreadable(sync, request->path);
     if (rc)
         return rc;
     mark->aof_base = files->manifest.base;
@@ -175,7 +201,7 @@ static int check_and_sync(struct aof_sync *sync, const struct aof_sync_request *
     if (!aof_files_are_complete(files, mark->aof_size, previous) ||
         is_abandoned(sync, request, files))
         return -ENODATA;
-    return sync_files(sync, request->path, files, mark->aof_size);
+    return sync_files(sync, request, files, mark->aof_size);
 }
 
 int aof_sync_run(struct aof_sync *sync, const struct aof_sync_request *request,

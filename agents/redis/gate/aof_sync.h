@@ -15,6 +15,7 @@
 struct aof_sync_request {
     char path[PATH_MAX]; /* As in aof_files.h. */
     pid_t server_pid;
+    bool needs_sync;                  /* As in struct gate_settings. */
     struct barrier_position position; /* The server's reply, */
     int64_t asked_us;                 /* and the time of its query. */
 };
@@ -36,10 +37,10 @@ struct aof_sync {
  * Syncs the files up to the request's position, and sets the extent in *mark. `previous` is the
  * watermark that the files must still have, or all zero. This blocks for as long as the disk
  * takes. Returns 0, -EAGAIN if a later reply is needed, -ENODATA if the files lack the position, or
- * the -errno of a sync.
+ * the -errno of a sync. If that of a file fails, the server is killed.
  *
- * If the gate's user may not read the files, as with a server that runs as root, the result is 0
- * without an extent. Only the server's own sync and the checks of redis-watch then count.
+ * If the gate's user may not read the files, as with a server that runs as root, and that server
+ * syncs each write by itself, the result is 0 without an extent.
  */
 [[nodiscard]] int aof_sync_run(struct aof_sync *sync, const struct aof_sync_request *request,
                                const struct watermark *previous, struct watermark *mark);

@@ -128,7 +128,7 @@ static void on_request(struct bufferevent *connection, void *data)
     gate_writer_configure(gate->writer, &values);
     gate_responder_configure(gate->responder, values.key);
     gate_poller_configure(gate->poller, &values, &settings);
-    status.watermark_epoch = gate_writer_epoch(gate->writer);
+    gate_writer_describe(gate->writer, &status);
     gate_poller_describe(gate->poller, &status);
     gate_relay_describe(gate->relay, &status);
     reply = gate_status_write(&status);

@@ -164,7 +164,9 @@ static int64_t due_time(const struct server *server, bool is_needed)
         return started_us +
                (is_needed ? MIN((server->misses - FREE_MISSES) * MISS_US, DELAY_MAX_US) : IDLE_US);
     default:
-        return server == &server->poller->local ? INT64_MAX : started_us + REPLICA_TIMEOUT_US;
+        if (server == &server->poller->local)
+            return INT64_MAX;
+        return MAX(started_us, server->poller->barrier->worked_us) + REPLICA_TIMEOUT_US;
     }
 }
 
@@ -276,6 +278,7 @@ static void apply_orders(struct gate_poller *poller, const struct gate_settings 
         .epoch = values->epoch,
         .is_durable = values->is_durable,
         .has_abandoned_aof = values->has_abandoned_aof,
+        .awaits_work = values->awaits_work,
         .required = values->required,
         .on_disk = values->on_disk,
     };
@@ -336,12 +339,7 @@ void gate_poller_describe(const struct gate_poller *poller, struct gate_status *
 
     for (size_t i = 0; i < BARRIER_REPLICAS_MAX && !*server->query.problem; i++)
         server = &poller->replica[i];
-    status->awaits_disk =
-        barrier_is_stalled_by_watermark(poller->barrier) && gate_writer_is_busy(poller->writer);
-    if (status->awaits_disk)
-        snprintf(status->problem, sizeof(status->problem),
-                 "the disk of its watermark file or AOF is stalled");
-    else if (*server->query.problem)
+    if (*server->query.problem)
         snprintf(status->problem, sizeof(status->problem), "cannot query %s: %.98s", server->host,
                  server->query.problem);
     status->state = current_state(poller);

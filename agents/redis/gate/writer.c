@@ -6,13 +6,19 @@
 #include "agents/redis/gate/writer.h"
 
 #include "agents/redis/gate/aof_sync.h"
+#include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/base/memory.h"
 #include "lib/ha/redis_resource/data/watermark.h"
 #include <errno.h>
 #include <pthread.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <unistd.h>
+
+constexpr int AVERAGED_SYNCS = 8;
+/* A server that takes longer to be asked again is busy, whatever its disk does. */
+constexpr int RETRY_US = 100000;
 
 /* The thread owns this from the request for a write until it has sent the result. */
 struct job {
@@ -33,6 +39,12 @@ struct gate_writer {
     struct recorder_mark unloaded;
     bool needs_position, lacks_files;
     int error;
+
+    /* One sync can take several jobs, while the server postpones its write. */
+    int64_t began_us, ended_us; /* Those of the last job. */
+    int64_t waited_us;          /* The duration of the sync's earlier jobs. */
+    struct barrier_position synced;
+    uint64_t syncing_bytes, syncs, synced_us, recent_sync_us;
 
     pthread_t thread;
     int socket;
@@ -98,6 +110,34 @@ static void *run_jobs(void *data)
 
 /* ---- The event loop ---- */
 
+static void record_duration(struct gate_writer *writer, int rc)
+{
+    uint64_t duration_us;
+
+    writer->ended_us = clock_us();
+    duration_us = (uint64_t)(writer->waited_us + writer->ended_us - writer->began_us);
+    writer->waited_us = rc == -EAGAIN ? (int64_t)duration_us : 0;
+    if (rc)
+        return;
+    writer->synced = writer->job.request.position;
+    writer->syncs++;
+    writer->synced_us += duration_us;
+
+    uint64_t weight = MIN(writer->syncs, AVERAGED_SYNCS);
+
+    writer->recent_sync_us = (writer->recent_sync_us * (weight - 1) + duration_us) / weight;
+}
+
+/* A rewrite syncs what it writes. */
+static uint64_t count_unsynced(const struct gate_writer *writer)
+{
+    const struct barrier_position *position = &writer->request.position, *synced = &writer->synced;
+    bool has_same_base = position->aof_base_size == synced->aof_base_size;
+    int64_t from = has_same_base ? synced->aof_size : position->aof_base_size;
+
+    return position->aof_size > from ? (uint64_t)position->aof_size - (uint64_t)from : 0;
+}
+
 static void on_finished(evutil_socket_t fd, short what, void *data)
 {
     struct gate_writer *writer = data;
@@ -105,6 +145,7 @@ static void on_finished(evutil_socket_t fd, short what, void *data)
 
     if (recv(fd, &rc, sizeof(rc), MSG_DONTWAIT) != sizeof(rc))
         return;
+    record_duration(writer, rc);
     recorder_on_written(&writer->recorder, rc == 0);
     if (rc == -EAGAIN) {
         writer->needs_position = true;
@@ -127,6 +168,10 @@ int gate_writer_update(struct gate_writer *writer)
         return writer->error;
     if (!writer->ended)
         return -EBADF;
+    writer->began_us = clock_us();
+    if (writer->began_us > writer->ended_us + RETRY_US)
+        writer->waited_us = 0;
+    writer->syncing_bytes = count_unsynced(writer);
     job->request = writer->request;
     job->unloaded = writer->unloaded;
     job->next = writer->recorder.written;
@@ -136,6 +181,7 @@ int gate_writer_update(struct gate_writer *writer)
 /* A redis-watch that has just started does not know the values yet. */
 void gate_writer_configure(struct gate_writer *writer, const struct gate_settings *settings)
 {
+    writer->request.needs_sync = settings->needs_sync;
     if (*settings->manifest)
         snprintf(writer->request.path, sizeof(writer->request.path), "%s", settings->manifest);
     if (!settings->server_pid)
@@ -184,9 +230,21 @@ int64_t gate_writer_confirm(const struct gate_writer *writer)
     return recorder_confirm(&writer->recorder, writer->ended ? *writer->ended : UINT64_MAX);
 }
 
-uint64_t gate_writer_epoch(const struct gate_writer *writer)
+void gate_writer_describe(const struct gate_writer *writer, struct gate_status *status)
 {
-    return writer->recorder.synced.epoch;
+    int64_t now_us = clock_us(), syncing_us = 0;
+
+    if (writer->recorder.is_writing)
+        syncing_us = writer->waited_us + now_us - writer->began_us;
+    else if (now_us <= writer->ended_us + RETRY_US)
+        syncing_us = writer->waited_us;
+    status->watermark_epoch = writer->recorder.synced.epoch;
+    status->syncs_aof = true;
+    status->syncing_ms = (uint64_t)syncing_us / 1000;
+    status->syncing_bytes = status->syncing_ms ? writer->syncing_bytes : 0;
+    status->syncs = writer->syncs;
+    status->synced_us = writer->synced_us;
+    status->recent_sync_us = writer->recent_sync_us;
 }
 
 struct gate_writer *gate_writer_open(struct event_base *base, const struct barrier_orders *orders,

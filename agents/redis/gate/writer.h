@@ -8,6 +8,7 @@
 
 #include "agents/redis/gate/core/recorder.h"
 #include "lib/ha/redis_resource/messages/gate_settings.h"
+#include "lib/ha/redis_resource/messages/gate_status.h"
 #include <event2/event.h>
 
 struct gate_writer;
@@ -44,7 +45,7 @@ bool gate_writer_is_busy(const struct gate_writer *writer);
 /* Returns the result of recorder_confirm(). */
 int64_t gate_writer_confirm(const struct gate_writer *writer);
 
-/* Returns the epoch of the last watermark that was synced, or 0. */
-uint64_t gate_writer_epoch(const struct gate_writer *writer);
+/* Sets the fields of *status that are about watermarks and syncs. */
+void gate_writer_describe(const struct gate_writer *writer, struct gate_status *status);
 
 #endif

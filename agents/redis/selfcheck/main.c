@@ -14,6 +14,7 @@
 #include "lib/ha/redis_resource/running/acl_check.h"
 #include "lib/ha/redis_resource/running/config_history.h"
 #include "lib/ha/redis_resource/running/probe.h"
+#include "lib/ha/redis_resource/settings/aof_settings.h"
 #include "lib/ha/redis_resource/settings/loader.h"
 #include "lib/ha/redis_resource/settings/tls_copies.h"
 #include "lib/ha/resource/helper.h"
@@ -311,9 +312,7 @@ static void report_settings(const struct redis_server *server)
     SELFCHECK_PRINT(maxmemory, configured(server, "maxmemory", "0"));
     SELFCHECK_PRINT(maxmemory_policy, configured(server, "maxmemory-policy", "noeviction"));
     SELFCHECK_PRINT(databases, configured(server, "databases", "16"));
-    SELFCHECK_PRINT(durable, redis_conf_syncs_every_write(server->conf));
-    if (redis_conf_equals(server->conf, "no-appendfsync-on-rewrite", "yes"))
-        SELFCHECK_PRINT(skips_fsync_on_rewrite, true);
+    SELFCHECK_PRINT(durable, aof_settings_are_durable(server));
     report_sandbox(server);
     report_disk(server);
 }

@@ -196,12 +196,14 @@ static void dispatch(struct protocol *p, const struct protocol_event *event)
     case PROTOCOL_EVENT_SNAPSHOT:
         protocol_on_snapshot(p, &event->snapshot);
         protocol_track_copies(p);
+        protocol_track_work(p);
         break;
     case PROTOCOL_EVENT_CONNECTIVITY:
         protocol_on_connectivity(p, &event->connectivity);
         break;
     case PROTOCOL_EVENT_GATE:
         protocol_on_gate(p, &event->gate);
+        protocol_track_gate_disk(p);
         break;
     case PROTOCOL_EVENT_SERVER_REFUSES:
     case PROTOCOL_EVENT_SERVER_BUSY:
@@ -248,6 +250,7 @@ static void dispatch(struct protocol *p, const struct protocol_event *event)
  */
 static void reconcile(struct protocol *p)
 {
+    protocol_detect_hung_disk(p);
     protocol_reconcile_postponement(p);
     protocol_reconcile_peers(p);
     protocol_reconcile_broken_link(p);

@@ -175,7 +175,7 @@ def test_an_option_is_added_without_a_restart_and_then_the_durable_profile(playb
     assert not playbook.has_profile("durable")
     playbook.run(redis_ha_profile="durable", redis_ha_settings=[])
     assert playbook.has_profile("durable")
-    assert playbook.on_all(f"{ADMIN_CLI} CONFIG GET appendfsync") == ["appendfsync\nalways\n"] * 3
+    assert playbook.on_all(f"{ADMIN_CLI} CONFIG GET appendonly") == ["appendonly\nyes\n"] * 3
     assert playbook.redis("GET greeting") == "hello"
 
     assert playbook.run(failure="crm_resource -r redis -p synchronous -v false", redis_ha_profile="fast") == 0

@@ -89,18 +89,17 @@ def test_a_password_is_passed_on_as_typed(results, line, password):
     assert bytes.fromhex("".join(re.findall(r"\\x(..)", results[line]))).decode() == password
 
 
-DURABLE = ["appendonly yes", "appendfsync always"]
+DURABLE = ["appendonly yes"]
 
 
 @pytest.mark.parametrize(
     "installed, wanted, lost",
     [
         (DURABLE, [], DURABLE),
-        (DURABLE, ["appendonly yes"], ["appendfsync always"]),
-        (DURABLE, [*DURABLE, 'hz 10\n AppendFsync "no"'], ["appendfsync always"]),
-        (DURABLE, [*DURABLE, "no-appendfsync-on-rewrite yes"], ["no-appendfsync-on-rewrite no"]),
+        ([*DURABLE, "appendfsync always"], DURABLE, []),
+        (DURABLE, [*DURABLE, 'hz 10\n AppendOnly "no"'], DURABLE),
         ([], ["appendonly no"], ["appendonly yes"]),
-        (DURABLE, ["appendfsync 'Always'", "appendonly yes", "# appendonly no"], []),
+        (DURABLE, ["appendonly 'Yes'", "# appendonly no"], []),
         ([], ["maxmemory 1gb"], []),
         (["appendfsync everysec"], ["appendfsync everysec"], []),
         (["appendfsync everysec"], DURABLE, []),

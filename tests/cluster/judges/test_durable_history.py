@@ -11,11 +11,11 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from cluster.helpers.faults import is_being_fenced
-from cluster.helpers.findings import finding_ids, report, wait_finding
+from cluster.helpers.findings import finding_ids
 from cluster.helpers.labs import new_lab
 from cluster.helpers.set_history import lost, operations_by_set, recording, recover, solve, wait_for_sets
 from cluster.helpers.setup_cluster import TOKEN, ProfileCluster
-from cluster.helpers.synchronous_kit import force_promote, lagging, turn_off, turn_on, wait_counted
+from cluster.helpers.synchronous_kit import lagging, turn_off, wait_counted
 
 SEED = 74
 LAG_S = 0.5
@@ -92,22 +92,13 @@ def test_overlapping_faults_lose_nothing(durable, tmp_path, pytestconfig, report
         report_figure(f"{', '.join(kinds)}: {sum(map(len, by_set.values()))} operations are linearizable")
 
 
-def test_everysec_loses_writes_in_a_power_failure_and_says_so(durable, tmp_path, report_figure):
+def test_an_aof_without_the_gate_loses_writes_in_a_power_failure(durable, tmp_path, report_figure):
     """This control shows that the lab discards unsynced data."""
-    path, primary = tmp_path / "history.edn", durable.promoted()
+    path = tmp_path / "history.edn"
     turn_off(durable)
-    for name in durable.names:
-        durable.redis(name, "CONFIG", "SET", "appendfsync", "everysec")
-    turn_on(durable)
-    durable.wait(lambda: report(durable, "n1")["copies"] == "memory", 30, "the copies are in memory")
-    assert "can lose acknowledged writes" in wait_finding(durable, "n1", "server-not-durable")["text"]
     with recording(durable, path, "--pipelined"):
         inject(durable, ["power failure"] * 3, 1)
-        wait_finding(durable, primary, "position-unknown")
-        force_promote(durable, primary)
         recover(durable, lambda: boot_fenced_nodes(durable))
     missing = lost_writes(operations_by_set(path.read_text()))
     report_figure(f"appendfsync everysec has lost {len(missing)} acknowledged writes")
     assert missing
-    assert "promotion-unproven" in finding_ids(durable, "n1")
-    assert 'redis_ha_unproven_promotions{resource="redis"} 1' in durable.node("n1").output("redis-ha metrics")

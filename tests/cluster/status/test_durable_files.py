@@ -17,7 +17,7 @@ def test_a_restart_does_not_apply_an_edit_that_ends_durability(cluster):
     assert not DIFFERENCES & set(finding_ids(cluster, "n1", "check"))
 
     node, before = cluster.node(primary), cluster.server_processes()
-    node.run("redis-ha append-config 'appendfsync everysec'")
+    node.run("redis-ha append-config 'appendonly no'")
     try:
         refusal = node.run("redis-ha restart", check=False, timeout=300)
     finally:

@@ -20,7 +20,7 @@ from cluster.helpers.synchronous_kit import turn_on, wait_counted
 
 KEYS, SAVE_S = 20, 3
 FILL = ("EVAL", f"for i = 1, {KEYS} do redis.call('SET', 'key' .. i, i) end", 0)
-DURABLE = {"appendfsync": "always", "appendonly": "yes"}
+DURABLE = {"appendonly": "yes"}
 # The seconds from the beginning of the slow part of an operation until the power failure. With None, that follows the
 # first writes that count.
 MOMENTS = [0.5, 2, 4, 7, None]
@@ -172,12 +172,11 @@ def test_a_conversion_keeps_serving_while_the_replicas_write_their_aof(pytestcon
 
 
 @pytest.mark.profiles("durable")
-@pytest.mark.parametrize("setting", ["appendfsync everysec", "appendonly no"])
-def test_only_turning_the_mode_off_ends_durability(cluster, setting):
+def test_only_turning_the_mode_off_ends_durability(cluster):
     wait_counted(cluster)
     cluster.discard_after_test()
     for name in cluster.names:
-        cluster.redis(name, "CONFIG", "SET", *setting.split())
+        cluster.redis(name, "CONFIG", "SET", "appendonly", "no")
     for name in cluster.names:
         wait_finding(cluster, "n1", "server-not-durable", on=name, state="down")
     with SetWriter(cluster).writing() as writer:

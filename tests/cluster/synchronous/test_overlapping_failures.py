@@ -155,9 +155,9 @@ def test_the_copies_are_in_memory_only_after_the_mode_was_off(cluster):
     wait_counted(cluster)
     assert report(cluster, "n1")["copies"] == "disk"
     turn_off(cluster)
-    for policy, copies in (("everysec", "memory"), ("always", "disk")):
+    for has_aof, copies in (("no", "memory"), ("yes", "disk")):
         for name in cluster.names:
-            cluster.redis(name, "CONFIG", "SET", "appendfsync", policy)
+            cluster.redis(name, "CONFIG", "SET", "appendonly", has_aof)
         turn_on(cluster)
         cluster.wait(lambda: report(cluster, "n1")["copies"] == copies, 30, f"the copies are in {copies}")
         wait_counted(cluster)

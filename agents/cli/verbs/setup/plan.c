@@ -28,7 +28,7 @@ const char *plan_server_name(const struct plan *plan)
 static const struct plan_profile profiles[] = {
     {"standard", .sentinel = true},
     {"fast", .sentinel = true, .fast_failover = true, .vrrp = true},
-    {"durable", .fast_failover = true, .vrrp = true, .synchronous = true, .fsync_always = true},
+    {"durable", .fast_failover = true, .vrrp = true, .synchronous = true, .aof = true},
 };
 
 bool plan_apply_profile(struct plan *plan, const char *name)
@@ -71,10 +71,9 @@ const char *plan_profile_obstacle(const struct plan *plan)
     if (has_unrequested_fast_failover(plan))
         return "has neither fast failover nor VRRP, but the cluster uses at least one, and setup "
                "removes nothing";
-    if (plan->profile.fsync_always && plan->has.redis && !plan->fsyncs_always)
-        return "needs `appendonly yes` and `appendfsync always`, and setup does not change the "
-               "redis.conf of an existing cluster. Set both on every node, and run `redis-ha "
-               "restart` first";
+    if (plan->profile.aof && plan->has.redis && !plan->has_aof)
+        return "needs `appendonly yes`, and setup does not change the redis.conf of an existing "
+               "cluster. Set it on every node, and run `redis-ha restart` first";
     return nullptr;
 }
 
@@ -326,7 +325,7 @@ static void add_sections(const struct plan *plan, struct strlist *variables)
                       shares_port(plan) && !plan_count_proxies(plan));
     template_add_flag(variables, "has_proxies", plan_count_proxies(plan) > 0);
     template_add_flag(variables, "uses_load_balancer", plan->wants_load_balancer);
-    template_add_flag(variables, "fsync_always", plan->profile.fsync_always);
+    template_add_flag(variables, "aof", plan->profile.aof);
     template_add_flag(variables, "is_opt_in", plan->has.opt_in);
     template_add_flag(variables, "is_second", plan->second);
     template_add_flag(variables, "creates_user", plan->binary && !plan->has.redis);

@@ -44,7 +44,7 @@ struct plan_ids {
 struct plan_profile {
     const char *name;
     bool sentinel, fast_failover, vrrp, synchronous;
-    bool fsync_always; /* redis.conf has `appendonly yes` and `appendfsync always`. */
+    bool aof; /* redis.conf has `appendonly yes`. */
 };
 
 enum plan_tls {
@@ -103,7 +103,7 @@ struct plan {
     int64_t memory, maxmemory;    /* In bytes; 0 if unknown or not set. */
     const char *maxmemory_policy; /* NULL if it is not set. */
     bool may_have_data;           /* This node has data files, or a server that may have keys. */
-    bool fsyncs_always;           /* That file has `appendonly yes` and `appendfsync always`. */
+    bool has_aof;                 /* That file has `appendonly yes`. */
 
     /* The existing HAProxy. Its parameters are NULL if they are not set. */
     const char *haproxy_config, *haproxy_backend;

@@ -311,12 +311,10 @@ static void print_notes(const struct plan *plan)
               "scheduled backups fail.\n",
               stderr);
     print_layout_notes(plan);
-    if (plan->profile.fsync_always && plan->has.redis)
-        fputs(
-            "The profile needs `appendonly yes` and `appendfsync always` on every running server. "
-            "Verify that\nwith CONFIG GET, because setup has read only this node's default "
-            "redis.conf.\n",
-            stderr);
+    if (plan->profile.aof && plan->has.redis)
+        fputs("The profile needs `appendonly yes` on every running server. Verify that with CONFIG "
+              "GET,\nbecause setup has read only this node's default redis.conf.\n",
+              stderr);
     if (plan->wants_fast_failover)
         print_fast_failover_note(plan);
     if (plan->wants_vrrp)

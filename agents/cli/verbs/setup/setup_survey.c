@@ -614,7 +614,7 @@ void setup_survey_node(struct plan *plan)
     plan->may_have_data = !plan->has.redis && may_have_data(plan, conf);
     if (!conf)
         return;
-    plan->fsyncs_always = redis_conf_syncs_every_write(conf);
+    plan->has_aof = redis_conf_equals(conf, "appendonly", "yes");
     plan->maxmemory = redis_conf_parse_size(redis_conf_value(conf, "maxmemory"));
     for (size_t i = 0; i < ARRAY_SIZE(policies); i++) {
         if (redis_conf_equals(conf, "maxmemory-policy", policies[i]))

@@ -127,19 +127,6 @@ size_t barrier_linked_replicas(const struct barrier *barrier)
     return barrier->has_session ? count_confirmations(barrier, &(struct barrier_batch){}) : 0;
 }
 
-bool barrier_is_stalled_by_watermark(const struct barrier *barrier)
-{
-    /* A stall that all disks share may have begun after the replicas' last sync. */
-    const struct barrier_batch later = {
-        .offset = MAX(barrier->timely_offset + 1, barrier->recent_offset[0])};
-
-    if (!barrier->is_stalled || barrier->watermark >= barrier->timely_offset)
-        return false;
-    if (!barrier->count || !barrier->orders.is_durable || !barrier->orders.required)
-        return false;
-    return count_confirmations(barrier, &later) > barrier->orders.required;
-}
-
 static void release(struct barrier *barrier)
 {
     while (barrier->count && barrier->orders.required) {
@@ -184,7 +171,7 @@ static int64_t majority_offset(const struct barrier *barrier)
 }
 
 /* Servers that advance are waited for, however far behind they are. */
-static void track_progress(struct barrier *barrier, int64_t offset, int64_t now_us)
+static void track_progress(struct barrier *barrier, int64_t now_us)
 {
     int64_t confirmed = majority_offset(barrier), idle_us = 0;
 
@@ -194,14 +181,9 @@ static void track_progress(struct barrier *barrier, int64_t offset, int64_t now_
     }
     if (barrier->count)
         idle_us = now_us - MAX(barrier->progress_us, barrier->batch[barrier->first].since_us);
-    barrier->is_stalled = idle_us >= BARRIER_LIMIT_US;
-    if (idle_us < BARRIER_LIMIT_US / 4)
-        barrier->timely_offset = offset;
-    if (now_us - barrier->sampled_us >= BARRIER_LIMIT_US / 4) {
-        barrier->recent_offset[0] = barrier->recent_offset[1];
-        barrier->recent_offset[1] = offset;
-        barrier->sampled_us = now_us;
-    }
+    if (barrier->orders.awaits_work && !barrier->is_stalled && idle_us < BARRIER_WORK_US)
+        barrier->worked_us = now_us;
+    barrier->is_stalled = MIN(idle_us, now_us - barrier->worked_us) >= BARRIER_LIMIT_US;
 }
 
 /* The window grows at once, and shrinks at the end of each measurement. */
@@ -229,7 +211,7 @@ bool barrier_on_primary(struct barrier *barrier, const struct barrier_position *
         begin_session(barrier, position->offset);
     stamp(barrier, position->offset, now_us);
     release(barrier);
-    track_progress(barrier, position->offset, now_us);
+    track_progress(barrier, now_us);
     adapt_window(barrier, now_us);
     return false;
 }

@@ -25,6 +25,7 @@
 #define BARRIER_BATCHES_MAX  256
 #define BARRIER_REPLID_SIZE  41
 #define BARRIER_LIMIT_US     4000000 /* The servers may make no progress for this long. */
+#define BARRIER_WORK_US      30000000 /* Slow work on a write postpones that by up to this. */
 #define BARRIER_NO_OFFSET    (-1)
 /* The window is what the servers confirm in this time, within these limits in bytes. */
 #define BARRIER_WINDOW_US  250000
@@ -50,7 +51,7 @@ struct barrier_orders {
     uint64_t ended;
     uint64_t epoch; /* With 0, a session continues, but nothing is confirmed. */
     char replid[BARRIER_REPLID_SIZE];
-    bool is_durable, has_abandoned_aof;
+    bool is_durable, has_abandoned_aof, awaits_work;
     size_t required;
     int64_t on_disk;
 };
@@ -73,8 +74,6 @@ struct barrier_replica {
  */
 struct barrier {
     struct barrier_orders orders;
-    int64_t timely_offset;                /* The last offset within a second of progress. */
-    int64_t recent_offset[2], sampled_us; /* Offsets a second apart, and the time of the later. */
     bool has_session;
     bool is_stalled;   /* Replicas have exceeded the time limit, so clients must be closed. */
     uint64_t released; /* The session's replies with a ticket up to this one may be sent. */
@@ -84,6 +83,7 @@ struct barrier {
     size_t window; /* The bytes of requests that may be unconfirmed. It does not affect safety. */
 
     int64_t confirmed, progress_us; /* The highest offset that a majority had, and since when. */
+    int64_t worked_us;              /* When a server was last at work on a slow write. */
     int64_t measured_us;            /* When the window was last set. */
     size_t passed;                  /* The bytes of requests that have been confirmed since. */
     uint64_t queries;
@@ -141,9 +141,6 @@ void barrier_on_replica(struct barrier *barrier, size_t replica,
 /* These record a result of recorder_confirm() on a replica's node, and on the local one. */
 void barrier_on_confirmation(struct barrier *barrier, size_t replica, int64_t offset);
 void barrier_on_watermark(struct barrier *barrier, int64_t offset);
-
-/* Returns true if the barrier is stalled although a majority keeps syncing newer data. */
-bool barrier_is_stalled_by_watermark(const struct barrier *barrier);
 
 /* Returns the number of replicas whose last reply in this session could confirm writes. */
 size_t barrier_linked_replicas(const struct barrier *barrier);

@@ -34,6 +34,8 @@ struct local_server {
     bool awaits_aof;                /* See redis_data_awaits_aof(). */
     struct redis_stored stored;     /* The data files that the agent found at startup. */
     char aof_manifest[PATH_MAX];    /* As in aof_files.h, or empty if it is unknown. */
+    bool syncs_aof;                 /* The server syncs each write to that AOF by itself. */
+    bool has_older_gate;            /* The running redis-gate may not sync it. */
     struct redis_async *connection; /* NULL unless connected or connecting. */
     bool is_connected;              /* The connection is ready for commands. */
     int64_t last_response_ms;       /* The start of the period that counts as unresponsive. */

@@ -13,12 +13,15 @@
 #include "agents/redis/watch/core/node_map.h"
 #include "agents/redis/watch/gate/settings.h"
 #include "agents/redis/watch/gate/supervisor.h"
+#include "agents/redis/watch/monitor/disk_pace.h"
+#include "agents/redis/watch/monitor/snapshot.h"
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/settings/loader.h"
 #include "lib/ha/redis_resource/settings/login.h"
 #include "lib/process/child.h"
 #include <errno.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 constexpr int POLL_MS = 100;
@@ -124,8 +127,9 @@ static bool has_changed(const struct protocol_gate *a, const struct protocol_gat
 {
     if (a->is_known != b->is_known || a->port != b->port || a->has_failed != b->has_failed)
         return true;
-    if (a->is_stalled != b->is_stalled || a->awaits_disk != b->awaits_disk ||
-        a->watermark_epoch != b->watermark_epoch)
+    if (a->is_stalled != b->is_stalled || a->watermark_epoch != b->watermark_epoch)
+        return true;
+    if (a->syncing_ms != b->syncing_ms || a->overdue_ms != b->overdue_ms)
         return true;
     return a->ended != b->ended || memcmp(&a->released, &b->released, sizeof(a->released)) != 0;
 }
@@ -148,13 +152,15 @@ static void set_local_status(struct gate_mode *mode, const struct gate_status *s
 {
     struct known_status *local = local_status(mode);
     struct redis_probe_targets *targets = &mode->watch->connectivity.targets;
+    uint64_t allowed_ms = (uint64_t)disk_pace_allowed_ms(status->syncing_bytes);
     struct protocol_event event = {
         .kind = PROTOCOL_EVENT_GATE,
         .gate = {.is_known = true,
                  .port = client_port(status),
                  .has_failed = status->state == GATE_FAILED,
                  .is_stalled = status->state == GATE_STALLED,
-                 .awaits_disk = status->awaits_disk,
+                 .syncing_ms = status->syncing_ms,
+                 .overdue_ms = status->syncing_ms - MIN(status->syncing_ms, allowed_ms),
                  .ended = status->ended,
                  .watermark_epoch = status->watermark_epoch,
                  .released = {status->released_epoch, status->released_offset}},
@@ -219,7 +225,7 @@ static bool is_at_rest(struct gate_mode *mode, const struct gate_status *status)
 
     if (mode->supervisor.failed_polls || mode->missed_ms || *status->problem)
         return false;
-    if (status->oldest_held_us || status->holds != previous->holds)
+    if (status->oldest_held_us || status->holds != previous->holds || status->syncing_ms)
         return false;
     return is_ready || status->state == GATE_STANDBY;
 }
@@ -309,6 +315,18 @@ bool gate_mode_has_password(const struct gate_mode *mode)
     return !watch->params.synchronous || str_eq(mode->password, watch->server.endpoint.password);
 }
 
+/* A gate outlives an upgrade. Until it has replied, one that was found running may be older. */
+static void track_gate_release(struct gate_mode *mode, const struct gate_status *status)
+{
+    struct watch *watch = mode->watch;
+    bool is_older = mode->supervisor.pid && !status->syncs_aof;
+
+    if (mode->supervisor.failed_polls || is_older == watch->local.has_older_gate)
+        return;
+    watch->local.has_older_gate = is_older;
+    (void)snapshots_request(watch->snapshots);
+}
+
 static void on_checked(void *data, int rc)
 {
     struct gate_mode *mode = data;
@@ -330,6 +348,7 @@ static void on_checked(void *data, int rc)
     if (!is_at_rest(mode, status))
         note_activity(mode);
     watch_for_exit(mode, mode->supervisor.pid);
+    track_gate_release(mode, status);
     set_local_status(mode, status);
     if (history->display.gate_wait_ms && clock_ms() < (int64_t)history->outage_start_ms + REPEAT_MS)
         loop_timer_start(mode->timer, FAST_POLL_MS);
@@ -453,6 +472,7 @@ struct gate_mode *gate_mode_open(struct watch *watch)
     mode->worker = worker_new(watch->loop, mode);
     mode->timer = loop_timer_new(watch->loop, on_timer, mode);
     gate_supervisor_open(&mode->supervisor, &watch->context);
+    watch->local.has_older_gate = gate_find(&watch->context, &(struct proc_id){});
     if (!watch->proxy_owner) /* A proxy node only collects the status of the gates. */
         loop_timer_start(mode->timer, 0);
     helper_group_subscribe(watch->helper_group, mode->prefix, on_message, mode);

@@ -28,6 +28,8 @@ void gate_settings_collect(const struct watch *watch, const struct protocol_gate
                                    .epoch = orders->epoch,
                                    .is_durable = orders->is_durable,
                                    .has_abandoned_aof = orders->has_abandoned_aof,
+                                   .awaits_work = orders->awaits_work,
+                                   .needs_sync = !watch->local.syncs_aof,
                                    .required = orders->required,
                                    .server_pid = watch->local.process.pid,
                                    .on_disk = (int64_t)orders->on_disk};

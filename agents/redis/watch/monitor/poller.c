@@ -8,6 +8,7 @@
  */
 #include "agents/redis/watch/monitor/poller.h"
 
+#include "agents/redis/watch/monitor/disk_pace.h"
 #include "agents/redis/watch/monitor/snapshot.h"
 #include "agents/redis/watch/monitor/write_probe.h"
 #include "agents/redis/watch/server/commands.h"
@@ -35,6 +36,7 @@ struct poller {
     struct write_probe *write_probe;
     struct loop_timer *poll_timer, *port_timer;
     int64_t poll_due_ms;
+    struct disk_pace disk_pace;
 
     /* The CPU usage of an unresponsive server. */
     int64_t cpu_sampled_ms;
@@ -135,6 +137,15 @@ static void connect_to_server(struct poller *poller)
 
 /* ---- An unresponsive server ---- */
 
+/* Returns true if the server waits for a disk that cannot have completed its large write yet. */
+static bool awaits_large_write(struct poller *poller, int64_t now)
+{
+    const struct proc_id *process = &poller->watch->local.process;
+
+    disk_pace_sample(&poller->disk_pace, process, now);
+    return now < poller->disk_pace.due_ms && proc_awaits_disk(process);
+}
+
 /*
  * Returns how long the server has been busy on a CPU since its last response, up to BUSY_GRACE_MS.
  * A script or a command such as KEYS can take seconds, and so can the fork for a save. A failover
@@ -153,6 +164,7 @@ static int64_t sample_busy_time(struct poller *poller, int64_t now, bool awaits_
         poller->cpu_ns = cpu_ns;
     }
     if ((awaits_memory && protocol_is_primary(poller->watch->protocol)) ||
+        awaits_large_write(poller, now) ||
         proc_is_busy(&local->process, poller->cpu_ns, elapsed_ms))
         poller->busy_ms += elapsed_ms;
     poller->cpu_sampled_ms = now;
@@ -222,6 +234,8 @@ static void poll_server(void *data)
         process_monitor_check(watch->process_monitor); /* It may have been killed for hanging. */
         interval_ms = FAST_POLL_INTERVAL_MS;
     }
+    if (watch->protocol->server.snapshot.aof)
+        disk_pace_sample(&poller->disk_pace, &watch->local.process, now);
     write_probe_update(poller->write_probe);
     poller->poll_due_ms = clock_ms() + interval_ms;
     loop_timer_start(poller->poll_timer, interval_ms);

@@ -174,7 +174,7 @@ static struct info_snapshot make_snapshot(const struct snapshots *snapshots,
         .saving = is_save_incomplete(info),
         .rewrite = rewrite_state(snapshots, info),
         .syncs_every_write = snapshots->syncs_every_write,
-        .should_sync = redis_conf_syncs_every_write(watch->server.conf),
+        .should_sync = aof_settings_are_durable(&watch->server),
         .is_backlog_full = info->has_backlog && info->backlog_length >= info->backlog_size,
         .saved_s = (uint64_t)info->rdb_saved_s,
         .aof_size = (uint64_t)info->aof_size,
@@ -290,6 +290,16 @@ static void on_dbfilename_reply(void *data, const struct redis_reply *reply)
         snapshots->rdb_path = xasprintf("%s/%s", snapshots->data_dir, name);
 }
 
+/* `reply` is that of CONFIG GET. */
+static bool syncs_every_write(const struct watch *watch, const struct strlist *reply)
+{
+    const struct local_server *local = &watch->local;
+
+    if (!local->awaits_aof && !str_eq(redis_field(reply, "appendonly"), "yes"))
+        return false;
+    return local->syncs_aof || (aof_gate_can_sync(&watch->server) && !local->has_older_gate);
+}
+
 static void on_aof_reply(void *data, const struct redis_reply *reply)
 {
     struct snapshots *snapshots = data;
@@ -297,9 +307,8 @@ static void on_aof_reply(void *data, const struct redis_reply *reply)
 
     if (reply->rc)
         return;
-    snapshots->syncs_every_write = (snapshots->watch->local.awaits_aof ||
-                                    str_eq(redis_field(reply->elements, "appendonly"), "yes")) &&
-                                   aof_settings_are_met(reply->elements);
+    snapshots->watch->local.syncs_aof = aof_settings_sync_each_write(reply->elements);
+    snapshots->syncs_every_write = syncs_every_write(snapshots->watch, reply->elements);
     directory = redis_field(reply->elements, "appenddirname");
     name = redis_field(reply->elements, "appendfilename");
     free(steal_pointer(&snapshots->temporary_aof));

@@ -138,8 +138,8 @@ struct info_snapshot {
     bool has_load_errors;   /* The server has rejected commands of that AOF */
     bool has_child;         /* A background save or an AOF rewrite is running */
     bool saving;            /* A new data file is being written and is not yet in use */
-    bool syncs_every_write; /* It has an AOF with `appendfsync always`, even during a rewrite */
-    bool should_sync;       /* Its redis.conf has those settings */
+    bool syncs_every_write; /* It has an AOF, and it or its gate would sync each write to that */
+    bool should_sync;       /* That follows from its redis.conf too */
     uint64_t saved_s;       /* Completion time of the last RDB save */
     uint64_t aof_size;      /* Size of the AOF in bytes */
     /* The node's watermark before this process started, and whether it has loaded that extent */
@@ -199,8 +199,9 @@ struct protocol_gate {
     bool is_known; /* Its supervisor has reported since this daemon started */
     uint16_t port; /* Its port for clients, or 0 if the layout does not allow the mode */
     bool has_failed;
-    bool is_stalled;  /* Writes have not been confirmed in time */
-    bool awaits_disk; /* The only cause of that is the local watermark */
+    bool is_stalled; /* Writes have not been confirmed in time */
+    /* How long its present sync has taken, and how much longer that is than its size explains */
+    uint64_t syncing_ms, overdue_ms;
     uint64_t ended;   /* It releases nothing more in the epochs up to this one */
     /* It and its predecessors have released nothing beyond this in that epoch; zero if unknown. */
     struct quorum_position released;
@@ -215,6 +216,7 @@ struct protocol_gate_orders {
     struct redis_replid replid;
     bool is_durable;
     bool has_abandoned_aof; /* The local AOF may lack writes, so this node confirms nothing */
+    bool awaits_work;       /* A server that is needed is slow, but makes progress */
     uint32_t required;      /* 0 on a replica, whose gate only writes watermarks */
     uint32_t replica[QUORUM_SERVERS_MAX]; /* The nodes that may confirm, or 0 */
     uint64_t on_disk;                     /* An offset at which the local AOF was complete, or 0 */

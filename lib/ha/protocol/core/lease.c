@@ -616,7 +616,8 @@ void protocol_reconcile_pause(struct protocol *p, unsigned role_reasons)
 /*
  * Rule 5: returns true if the primary needs min-replicas-to-write 0 and may have it. It needs that
  * if it has no replicas, or if they are too busy to acknowledge, as under heavy write load. It may
- * have it only while this daemon has a lease.
+ * have it only while this daemon has a lease. After a slow command, no replica has acknowledged
+ * recently, and the next write comes before any change. So a durable epoch leaves it to the gate.
  */
 static bool may_write_without_replicas(const struct protocol *p)
 {
@@ -624,6 +625,8 @@ static bool may_write_without_replicas(const struct protocol *p)
         return false;
     if (p->own.epoch != newest_epoch(p))
         return false;
+    if (protocol_newest_timeline(p)->is_durable)
+        return true;
     return p->server.snapshot.replicas_late || !p->server.snapshot.replicas;
 }
 

@@ -199,6 +199,12 @@ static void walk_reachability(struct cursor *c, struct redis_reachability *state
     state->result_count = MIN(state->result_count, PATH_PEERS_MAX);
 }
 
+/* Returns true at the end of a frame of an earlier release. */
+static bool has_ended(const struct cursor *c)
+{
+    return c->in && c->at == c->size;
+}
+
 /* A field that is added after a release goes at the end, unless the frame ends before it. */
 static void walk_state(struct cursor *c, struct redis_message *message)
 {
@@ -233,6 +239,9 @@ static void walk_state(struct cursor *c, struct redis_message *message)
     NUMBER(c, state->upstream);
     NUMBER(c, state->newest.upstream);
     FLAG(c, state->newest.is_final);
+    if (has_ended(c))
+        return;
+    FLAG(c, state->is_at_work);
 }
 
 static void walk_message(struct cursor *c, struct redis_message *message)

@@ -192,7 +192,8 @@ struct redis_state_message {
     struct redis_vote vote;
     bool has_failed_gate;
     bool is_busy;        /* The server is not considered hung, but has not answered INFO in time */
-    bool awaits_disk;    /* The server or the epoch file is waiting for a disk */
+    bool is_at_work;     /* It is executing, receiving or syncing something that takes long */
+    bool awaits_disk;    /* The server, its gate or the epoch file is waiting for a disk */
     bool has_synced;     /* In response to that, this node has just completed a synced write */
     bool has_prediction; /* Its scheduler has replied since the primary began a handover */
     bool rejects_replicas;    /* The primary replies with BUSY, so no replica can connect */

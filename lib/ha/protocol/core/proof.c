@@ -214,8 +214,9 @@ static bool is_incomparable(const struct protocol_member *m)
 }
 
 /*
- * Returns true if no other server can have more than `m`, although its position may be unknown. The
- * AOF of a durable epoch's primary may have no watermark, for example if Redis 6 has written it.
+ * Returns true if no other server can have an acknowledged write that `m` lacks, although its
+ * position may be unknown. A durable epoch's primary has synced each of those, but its AOF may have
+ * no watermark, for example if Redis 6 has written it.
  */
 static bool is_source_of_all(const struct protocol *p, const struct protocol_member *m)
 {

@@ -277,7 +277,15 @@ struct protocol {
         uint64_t due_ms;    /* The last success counts until this time, when the next is due */
         uint64_t needed_ms; /* Since when a remote primary has been waiting for its disk, or 0 */
         uint64_t failed_ms; /* When the last slow or failed one ended, or 0 */
+        /* The first and the last report of the gate's overdue sync; the first is 0 without one */
+        uint64_t overdue_since_ms, overdue_seen_ms;
     } disk;
+
+    /* A large write that the local replica is receiving (policy/slow_work.c). */
+    struct {
+        uint64_t applied, applied_ms;   /* Its offset, and when no write was last incomplete */
+        uint64_t received, received_ms; /* Its received offset, and when that last grew */
+    } work;
 
     /* The local part of the promotion quorum (voting.c). */
     struct {

@@ -320,11 +320,17 @@ void protocol_gate_orders(const struct protocol *p, struct protocol_gate_orders 
     if (!is_primary)
         return;
     orders->required = (uint32_t)quorum_confirmations(servers, p->config.self);
+    /* A gate of release 3.1.0 neither syncs the AOF nor knows `has_abandoned_aof`. */
+    if (orders->has_abandoned_aof && !p->server.snapshot.syncs_every_write)
+        return;
+    orders->awaits_work = p->outgoing.is_at_work;
     for (size_t i = 0; i < servers->count; i++) {
         const struct protocol_member *m = protocol_find_member(p, servers->node[i]);
 
-        if (m && protocol_may_confirm(p, m))
-            orders->replica[i] = m->id;
+        if (!m || !protocol_may_confirm(p, m))
+            continue;
+        orders->replica[i] = m->id;
+        orders->awaits_work |= m->last.is_at_work;
     }
 }
 

@@ -49,6 +49,31 @@ bool protocol_server_awaits_disk(const struct protocol *p)
     return !has_elapsed(p, p->disk.waited_ms, p->config.down_after_ms);
 }
 
+bool protocol_gate_awaits_disk(const struct protocol *p)
+{
+    return p->gate.overdue_ms >= STALL_MS;
+}
+
+/* Follows each report of the gate. */
+void protocol_track_gate_disk(struct protocol *p)
+{
+    if (!protocol_gate_awaits_disk(p))
+        p->disk.overdue_since_ms = 0;
+    else if (!p->disk.overdue_since_ms)
+        p->disk.overdue_since_ms = p->now_ms;
+    p->disk.overdue_seen_ms = p->now_ms;
+}
+
+/*
+ * Returns true if the gate's sync is overdue by down_after. A gate that has itself been paused
+ * reports that too, but not twice.
+ */
+bool protocol_gate_disk_hangs(const struct protocol *p)
+{
+    return p->gate.overdue_ms >= MAX(p->config.down_after_ms, STALL_MS) &&
+           p->disk.overdue_seen_ms >= p->disk.overdue_since_ms + STALL_MS;
+}
+
 static bool is_write_stalled(const struct protocol *p)
 {
     return p->file.write_pending && has_elapsed(p, p->file.began_ms, STALL_MS);
@@ -81,7 +106,8 @@ void protocol_describe_disk(const struct protocol *p, struct redis_state_message
     bool is_recovering = p->disk.failed_ms && !has_elapsed(p, p->disk.failed_ms, RECOVERY_MS);
     bool is_recent = p->now_ms < p->disk.due_ms;
 
-    state->awaits_disk = protocol_server_awaits_disk(p) || is_write_stalled(p);
+    state->awaits_disk =
+        protocol_server_awaits_disk(p) || protocol_gate_awaits_disk(p) || is_write_stalled(p);
     state->has_synced = is_recent && !is_recovering && !state->awaits_disk;
 }
 

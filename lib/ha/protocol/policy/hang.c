@@ -200,6 +200,21 @@ void protocol_detect_hang(struct protocol *p, uint64_t silent_ms)
         spare_replica(p);
 }
 
+/*
+ * A primary whose gate cannot sync is as good as hung, although it responds. The other nodes' tests
+ * of their own disks take the place of the second witness.
+ */
+void protocol_detect_hung_disk(struct protocol *p)
+{
+    if (!protocol_is_primary(p) || p->server.state != MEMBER_SERVER_RESPONDING)
+        return;
+    if (!protocol_gate_disk_hangs(p) || !protocol_others_have_synced(p))
+        return;
+    p->hang.is_last_copy = is_primary_last_copy(p);
+    if (!p->hang.is_last_copy)
+        protocol_set_hung(p, true);
+}
+
 /* Records our probe of the server on `suspect`, or, if that is 0, Sentinel's view of ours. */
 void protocol_on_witness(struct protocol *p, uint32_t suspect, enum member_answer answer)
 {

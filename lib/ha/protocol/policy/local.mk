@@ -14,4 +14,5 @@ simulated_sources += \
 	%D%/resignation.c \
 	%D%/route.c \
 	%D%/score.c \
+	%D%/slow_work.c \
 	%D%/state_message.c

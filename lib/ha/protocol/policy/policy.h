@@ -15,16 +15,24 @@
 void protocol_on_disk_wait(struct protocol *p);
 void protocol_on_disk_probed(struct protocol *p, bool success);
 bool protocol_server_awaits_disk(const struct protocol *p);
+void protocol_track_gate_disk(struct protocol *p);
+bool protocol_gate_awaits_disk(const struct protocol *p);
+bool protocol_gate_disk_hangs(const struct protocol *p);
 bool protocol_others_have_synced(const struct protocol *p);
 void protocol_describe_disk(const struct protocol *p, struct redis_state_message *state);
 void protocol_reconcile_disk(struct protocol *p);
 
 /* hang.c decides whether an unresponsive server is hung. */
 void protocol_detect_hang(struct protocol *p, uint64_t silent_ms);
+void protocol_detect_hung_disk(struct protocol *p);
 void protocol_track_copies(struct protocol *p);
 void protocol_on_witness(struct protocol *p, uint32_t suspect, enum member_answer answer);
 void protocol_on_port(struct protocol *p, uint32_t node, enum protocol_port port);
 void protocol_reconcile_witness(struct protocol *p);
+
+/* slow_work.c tells a server that is at work on a large write from one that makes no progress. */
+void protocol_track_work(struct protocol *p);
+bool protocol_is_at_work(const struct protocol *p, bool is_busy);
 
 /* reachability.c judges whether the local node can be reached. */
 void protocol_on_connectivity(struct protocol *p, const struct connectivity *connectivity);

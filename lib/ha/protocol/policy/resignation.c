@@ -44,14 +44,12 @@ static void track_idleness(struct protocol *p)
     p->resignation.idle_offset = has_elapsed(p, p->resignation.active_ms, IDLE_MS) ? received : 0;
 }
 
-/* Returns true if a healthy replica gets no writes, because of the network or the local disk. */
+/* Returns true if a healthy replica gets no writes, because of the network. */
 static bool is_starved(const struct protocol *p, const struct protocol_member *m)
 {
     bool lacks_writes = m->peer.idle_offset && m->peer.idle_offset < p->own.offset;
 
-    if (!lacks_writes && !p->gate.awaits_disk)
-        return false;
-    return protocol_hears(p, m) && protocol_may_confirm(p, m);
+    return lacks_writes && protocol_hears(p, m) && protocol_may_confirm(p, m);
 }
 
 static bool has_large_copy(const struct protocol *p, const struct protocol_member *m)

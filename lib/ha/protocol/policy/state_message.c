@@ -49,9 +49,11 @@ static void fill_server(const struct protocol *p, struct redis_state_message *st
     state->ended = p->record.ended;
     state->eligible = is_eligible(p);
     state->is_busy = is_busy(p);
+    state->is_at_work = protocol_is_at_work(p, state->is_busy);
     state->rejects_replicas = protocol_is_primary(p) && p->server.replies_busy;
     state->has_failed_gate = p->gate.has_failed;
-    state->full = protocol_cannot_serve(p) || state->reachability.is_unfit_as_primary;
+    state->full = protocol_cannot_serve(p) || protocol_gate_awaits_disk(p) ||
+                  state->reachability.is_unfit_as_primary;
     state->priority = p->file.failed_ms ? 0 : snapshot->priority;
     state->memory_capacity =
         state->reachability.is_unfit_as_primary ? 0 : snapshot->memory_capacity;

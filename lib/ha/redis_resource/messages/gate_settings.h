@@ -22,12 +22,13 @@ struct gate_settings {
     /* These authenticate connections to the local gate, and to the others. */
     uint8_t key[GATE_KEY_SIZE], replica_key[GATE_REPLICAS_MAX][GATE_KEY_SIZE];
     char manifest[PATH_MAX]; /* That of the local AOF. */
+    bool needs_sync;         /* The server does not sync each write to it by itself. */
     /* The watermark whose files the server lacked at its start, or 0. */
     uint64_t unloaded_epoch, unloaded_offset;
     /* The rest is as in struct protocol_gate_orders. */
     uint64_t ended, epoch;
     char replid[41];
-    bool is_durable, has_abandoned_aof;
+    bool is_durable, has_abandoned_aof, awaits_work;
     uint32_t required;
     int64_t on_disk;
 };

@@ -32,7 +32,12 @@ static const struct field status_fields[] = {
     STATUS("released-epoch", released_epoch),
     STATUS("released-offset", released_offset),
     FIELD("watermark-epoch", struct gate_status, watermark_epoch),
-    FIELD("awaits-disk", struct gate_status, awaits_disk),
+    FIELD("syncs-aof", struct gate_status, syncs_aof),
+    FIELD("syncing-ms", struct gate_status, syncing_ms, .omits_zero = true),
+    FIELD("syncing-bytes", struct gate_status, syncing_bytes, .omits_zero = true),
+    FIELD("syncs", struct gate_status, syncs, .omits_zero = true),
+    FIELD("synced-us", struct gate_status, synced_us, .omits_zero = true),
+    FIELD("recent-sync-us", struct gate_status, recent_sync_us, .omits_zero = true),
     STATUS("problem", problem),
     {},
 };
@@ -44,12 +49,12 @@ char *gate_status_write(const struct gate_status *status)
 
 bool gate_status_read(const char *line, struct gate_status *status)
 {
+    struct gate_status parsed = {};
     char *end = status->problem;
 
-    status->watermark_epoch = 0;
-    status->awaits_disk = false;
-    if (fields_parse(line, status_fields, status))
+    if (fields_parse(line, status_fields, &parsed))
         return false;
+    *status = parsed;
     /* The text reaches root's terminal, so it ends at the first character that is not ASCII. */
     while (*end >= ' ' && *end <= '~')
         end++;

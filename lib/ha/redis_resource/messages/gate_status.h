@@ -40,7 +40,11 @@ struct gate_status {
     bool misses_primary; /* The primary's gate is open, but this node cannot connect to it. */
     /* These are as in struct protocol_gate. */
     uint64_t ended, released_epoch, released_offset, watermark_epoch;
-    bool awaits_disk;
+    bool syncs_aof; /* This is false for a gate of release 3.1.0, which reports none of the next. */
+    /* How long the disk has been at work on the present sync, and how much of the AOF that has. */
+    uint64_t syncing_ms, syncing_bytes;
+    uint64_t syncs, synced_us; /* The completed syncs, and the sum of their durations. */
+    uint64_t recent_sync_us;   /* A moving average of the last ones. */
     /* Why the gate has failed, or why it cannot query a replica. This may be empty. */
     char problem[GATE_PROBLEM_SIZE];
 };

@@ -35,8 +35,8 @@ const struct aof_setting aof_settings[] = {
     /* Each start replaces the data by this file. No option can unset it. */
     {"preload-file", .treatment = AOF_REFUSED},
 
-    {"appendfsync", .treatment = AOF_REQUIRED, .value = "always", .fallback = "everysec"},
-    {"no-appendfsync-on-rewrite", .treatment = AOF_REQUIRED, .value = "no"},
+    {"appendfsync", .treatment = AOF_OWN_SYNC, .value = "always", .fallback = "everysec"},
+    {"no-appendfsync-on-rewrite", .treatment = AOF_OWN_SYNC, .value = "no"},
 
     {"appenddirname", .treatment = AOF_TRACKED},
     {"appendfilename", .treatment = AOF_TRACKED},
@@ -100,7 +100,7 @@ const struct aof_setting aof_settings[] = {
     {"io-threads-do-reads", .treatment = AOF_HARMLESS},
     {"lookahead", .treatment = AOF_HARMLESS},
 
-    /* A server with `appendfsync always` exits if it cannot write its AOF, whatever these are. */
+    /* What a server cannot write to its AOF stays in its buffer, and gets no watermark. */
     {"replica-ignore-disk-write-errors", .treatment = AOF_HARMLESS},
     {"stop-writes-on-bgsave-error", .treatment = AOF_HARMLESS},
     /* A server that ignores a rejected write still counts it, and redis-watch reads that count. */
@@ -137,11 +137,28 @@ const char *aof_setting_conflict(const struct aof_setting *setting, const struct
                                                                                     : value;
 }
 
-bool aof_settings_are_met(const struct strlist *reply)
+bool aof_settings_sync_each_write(const struct strlist *reply)
 {
     for_each_aof_setting (setting)
-        if (setting->treatment == AOF_REQUIRED &&
+        if (setting->treatment == AOF_OWN_SYNC &&
             !str_eq(redis_field(reply, setting->name), setting->value))
+            return false;
+    return true;
+}
+
+bool aof_gate_can_sync(const struct redis_server *server)
+{
+    return server->privileges.uid != 0;
+}
+
+bool aof_settings_are_durable(const struct redis_server *server)
+{
+    if (!redis_conf_equals(server->conf, "appendonly", "yes"))
+        return false;
+    if (aof_gate_can_sync(server))
+        return true;
+    for_each_aof_setting (setting)
+        if (setting->treatment == AOF_OWN_SYNC && aof_setting_conflict(setting, server->conf))
             return false;
     return true;
 }

@@ -12,7 +12,7 @@
 enum aof_treatment {
     AOF_HARMLESS, /* Any value will do. */
     AOF_TRACKED,  /* It selects the files or their databases, which each start compares. */
-    AOF_REQUIRED, /* A server with another value does not sync every write, and does not count. */
+    AOF_OWN_SYNC, /* With this value the server syncs each write, and needs no gate for that. */
     AOF_REFUSED,  /* The server does not load its own files, so it is not started. */
     /* The others are overridden. */
     AOF_STRICT_LOAD,  /* This applies while the server loads an AOF that has a watermark. */
@@ -40,8 +40,14 @@ bool aof_setting_is_overridden(const char *name);
 /* Returns the value that redis.conf results in if the cluster needs another, and otherwise NULL. */
 const char *aof_setting_conflict(const struct aof_setting *setting, const struct redis_conf *conf);
 
-/* Returns true if a reply to CONFIG GET has the value of each AOF_REQUIRED setting. */
-bool aof_settings_are_met(const struct strlist *reply);
+/* Returns true if a reply to CONFIG GET has the value of each AOF_OWN_SYNC setting. */
+bool aof_settings_sync_each_write(const struct strlist *reply);
+
+/* Returns true unless the server runs as root, whose files redis-gate may not be able to read. */
+bool aof_gate_can_sync(const struct redis_server *server);
+
+/* Returns true if redis.conf has an AOF, to which the gate or the server would sync each write. */
+bool aof_settings_are_durable(const struct redis_server *server);
 
 /* Returns OCF_SUCCESS, or sets an exit reason that names a refused setting of redis.conf. */
 enum ocf_exit aof_settings_validate(const struct redis_server *server);

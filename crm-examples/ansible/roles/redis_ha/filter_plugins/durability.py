@@ -1,12 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Finds the changes of the role's settings after which a server may not sync each write."""
+"""Finds the changes of the role's settings after which a server may have no AOF."""
 
 from __future__ import annotations
 
 from typing import Any, Callable
-
-DURABLE = {"appendonly": "yes", "appendfsync": "always", "no-appendfsync-on-rewrite": "no"}
-DEFAULTS = {"appendonly": "no", "appendfsync": "everysec", "no-appendfsync-on-rewrite": "no"}
 
 
 def last_values(settings: list[str]) -> dict[str, str]:
@@ -17,12 +14,8 @@ def last_values(settings: list[str]) -> dict[str, str]:
 
 def redis_ha_lost_durability(wanted: list[str], installed: list[str]) -> list[str]:
     """Returns the lines that a durable cluster needs, and that replacing `installed` would remove or override."""
-    new, old = last_values(wanted), last_values(installed)
-    return [
-        f"{name} {value}"
-        for name, value in DURABLE.items()
-        if new.get(name) != old.get(name) and new.get(name, DEFAULTS[name]) != value
-    ]
+    new, old = (last_values(settings).get("appendonly") for settings in (wanted, installed))
+    return [] if new in (old, "yes") else ["appendonly yes"]
 
 
 class FilterModule:

@@ -79,7 +79,7 @@ redis_ha_tls_files:
 
 # The profile's persistence goes with the settings, so that it also reaches a running cluster.
 redis_ha_all_settings: >-
-  {{ (['appendonly yes', 'appendfsync always'] if redis_ha_profile == 'durable' else []) + redis_ha_settings }}
+  {{ (['appendonly yes'] if redis_ha_profile == 'durable' else []) + redis_ha_settings }}
 
 # The installed settings count too, because --diff shows the lines that are removed.
 redis_ha_secret_pattern: user|pass|auth|secret

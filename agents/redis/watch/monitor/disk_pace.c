@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The allowances of consecutive samples are not added up. A server that keeps writing faster than
+ * the assumed rate has a faster disk, whose stall must still be noticed soon.
+ */
+#include "agents/redis/watch/monitor/disk_pace.h"
+
+#include <sys/param.h>
+
+/* This is 20 MB/s, a third of what the smallest volumes of the clouds provide. */
+constexpr uint64_t BYTES_PER_MS = 20000;
+constexpr uint64_t ALLOWED_MAX_MS = 30000;
+
+int64_t disk_pace_allowed_ms(uint64_t bytes)
+{
+    return (int64_t)MIN(bytes / BYTES_PER_MS, ALLOWED_MAX_MS);
+}
+
+void disk_pace_sample(struct disk_pace *pace, const struct proc_id *server, int64_t now_ms)
+{
+    uint64_t written = proc_written_bytes(server);
+
+    if (pace->written && written > pace->written)
+        pace->due_ms = MAX(pace->due_ms, now_ms + disk_pace_allowed_ms(written - pace->written));
+    pace->written = written;
+}
