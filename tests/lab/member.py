@@ -251,9 +251,9 @@ class Node(Member):
 
     # Disks
 
-    def delay_fsync(self, milliseconds):
+    def delay_fsync(self, milliseconds, megabytes_per_s=0):
         """Adds a delay to each sync of the programs that have started since the first call. It survives a reboot."""
-        self.write("/etc/lab-fsync-delay", str(round(milliseconds * 1000)))
+        self.write("/etc/lab-fsync-delay", f"{round(milliseconds * 1000)} {megabytes_per_s}")
         if not self.on_disk(SLOW_FSYNC).exists():
             shared_library(self.on_disk(SLOW_FSYNC), SLOW_FSYNC_SOURCE)
             self.write("/etc/ld.so.preload", f"{SLOW_FSYNC}\n")

@@ -6,6 +6,8 @@
  *
  * Requests are also limited by the barrier's window, so that the replicas stay close. Each client
  * may always use its share of it, so one with small requests does not queue behind a bulk load.
+ * The window is narrowed while a client's buffer is full of held replies. Otherwise a publisher
+ * would outrun its subscribers, and Redis would close them as if they were slow.
  */
 #include "agents/redis/gate/relay.h"
 
@@ -18,6 +20,11 @@
 #include <sys/queue.h>
 #include <sys/socket.h>
 
+/* One direction of one client buffers more while all buffers together have less. */
+constexpr size_t BUDGET = 32 << 20;
+constexpr size_t BUFFER_LARGE = BARRIER_WINDOW_MAX; /* Up to half of the budget */
+constexpr size_t BUFFER_SMALL = 256 << 10;              /* Up to all of it */
+constexpr size_t BUFFER_MIN = 8 << 10;
 constexpr int READ_MAX = 64 << 10;
 constexpr int SHARE_MIN = 512;
 constexpr int LARGE_REPLY = 1024;
@@ -70,14 +77,23 @@ struct gate_relay {
     struct hold_list unconfirmed;      /* Likewise. */
     size_t senders, unconfirmed_bytes; /* The length of that list, and the sum of its bytes. */
     size_t buffered;                   /* The bytes in all buffers. */
+    size_t narrowed_window;            /* A limit on the barrier's window, until this time: */
+    int64_t narrowed_until_us;
     uint64_t activity, released_holds, held_us, unanswered;
 };
 
 /* ---- Streams ---- */
 
+static size_t buffer_limit(const struct gate_relay *relay)
+{
+    if (relay->buffered < BUDGET / 2)
+        return BUFFER_LARGE;
+    return relay->buffered < BUDGET ? BUFFER_SMALL : BUFFER_MIN;
+}
+
 static size_t stream_room(const struct gate_relay *relay, const struct stream *stream)
 {
-    size_t limit = relay->buffered < RELAY_BUDGET ? RELAY_BUFFER_MAX : RELAY_BUFFER_MIN;
+    size_t limit = buffer_limit(relay);
     size_t length = evbuffer_get_length(stream->buffer);
 
     /* Reading ahead of a destination that is not keeping up would only use up the budget. */
@@ -215,11 +231,23 @@ static void abandon_holds(struct client *client)
 static size_t request_allowance(const struct client *client)
 {
     const struct gate_relay *relay = client->relay;
-    size_t window = relay->barrier->window;
+    size_t window = MIN(relay->barrier->window, relay->narrowed_window);
     size_t share = MAX(window / (relay->senders + 1), SHARE_MIN);
 
     return MAX(window - MIN(window, relay->unconfirmed_bytes),
                share - MIN(share, client->unconfirmed.length));
+}
+
+/* Follows a read of replies, so none of them can be sent yet. */
+static void narrow_window_if_full(const struct client *client)
+{
+    struct gate_relay *relay = client->relay;
+    size_t limit = buffer_limit(relay);
+
+    if (evbuffer_get_length(client->replies.buffer) < limit)
+        return;
+    relay->narrowed_window = MIN(relay->narrowed_window, MAX(limit / 4, READ_MAX));
+    relay->narrowed_until_us = clock_us() + BARRIER_WINDOW_US;
 }
 
 static void uncount_requests(struct client *client)
@@ -321,8 +349,10 @@ static void on_reply(evutil_socket_t fd, short what, void *data)
     struct client *client = data;
     size_t length = stream_receive(client->relay, &client->replies, READ_MAX);
 
-    if (length)
+    if (length) {
         add_hold(client, length);
+        narrow_window_if_full(client);
+    }
     if (length >= LARGE_REPLY)
         client->relay->activity++;
     client_pump(client);
@@ -400,7 +430,8 @@ struct gate_relay *gate_relay_open(struct event_base *base, struct barrier *barr
                                  .connect = connect,
                                  .divert = divert,
                                  .data = data,
-                                 .clients_max = clients_max};
+                                 .clients_max = clients_max,
+                                 .narrowed_window = SIZE_MAX};
     TAILQ_INIT(&relay->waiting);
     TAILQ_INIT(&relay->connected);
     TAILQ_INIT(&relay->closing);
@@ -476,6 +507,8 @@ void gate_relay_update(struct gate_relay *relay)
     int64_t now_us = clock_us();
     struct hold *hold;
 
+    if (now_us >= relay->narrowed_until_us)
+        relay->narrowed_window = SIZE_MAX;
     while ((hold = TAILQ_FIRST(&relay->unconfirmed)) && hold->ticket <= relay->barrier->released)
         confirm_requests(hold->client);
     while ((hold = TAILQ_FIRST(&relay->holds)) && hold->ticket <= relay->barrier->released) {

@@ -10,11 +10,6 @@
 #include "lib/ha/redis_resource/messages/gate_status.h"
 #include <event2/event.h>
 
-/* These limit the bytes that are buffered for one direction of one client. */
-#define RELAY_BUFFER_MAX (256 << 10)
-#define RELAY_BUFFER_MIN (8 << 10) /* This applies while all buffers exceed RELAY_BUDGET. */
-#define RELAY_BUDGET     (32 << 20)
-
 struct gate_relay;
 
 /* Starts a connection to the server for a client. Returns a non-blocking socket or -errno. */

@@ -30,9 +30,9 @@ class SlowDiskCluster(ProfileCluster):
 
 
 @contextmanager
-def slow_fsync(lab, milliseconds):
+def slow_fsync(lab, milliseconds, megabytes_per_s=0):
     for node in lab.nodes:
-        node.delay_fsync(milliseconds)
+        node.delay_fsync(milliseconds, megabytes_per_s)
     yield
     for node in lab.nodes:
         node.delay_fsync(0)
