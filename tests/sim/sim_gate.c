@@ -253,6 +253,7 @@ static struct barrier_position position_of(const struct sim *sim, const struct s
         .has_aof = sim->persistence == SIM_AOF && !server->emptied,
         .is_rewriting = sim->now < MAX(server->aof_complete_at, server->rewrites_until),
         .backlog_start = server->backlog_start - sim->stream[server->stream].shift + 1,
+        .changes = server->changes,
         .replid = {(char)(server->stream + 1)},
         .offset = server->emptied ? 0 : server->length - sim->stream[server->stream].shift};
 }
@@ -379,7 +380,7 @@ static void on_primary_reply(struct sim *sim, int node, const struct barrier_pos
     }
     recorder_on_position(&gate->recorder, position);
     if (position && gate->barrier.has_session)
-        recorder_request(&gate->recorder, position->offset);
+        recorder_request(&gate->recorder, gate->barrier.written.offset);
     update_watermark(sim, node);
 }
 

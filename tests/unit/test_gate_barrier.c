@@ -132,6 +132,43 @@ static void durable_release_needs_watermarks_of_both(void **state)
     assert_true(is_released());
 }
 
+static void only_a_write_needs_new_watermarks(void **state)
+{
+    struct barrier_position *primary = PRIMARY("a", 10);
+    int64_t *signs[] = {&primary->aof_size, &primary->aof_base_size, &primary->changes};
+
+    barrier.orders.is_durable = true;
+    primary->offset += 14;
+    query(primary);
+    assert_int_equal(barrier.written.offset, 10);
+    for (size_t i = 0; i < sizeof(signs) / sizeof(signs[0]); i++) {
+        primary->offset++;
+        ++*signs[i];
+        query(primary);
+        assert_int_equal(barrier.written.offset, primary->offset);
+    }
+    for (int i = 0; i < 2; i++) {
+        primary->offset++;
+        primary->is_rewriting = i == 0;
+        query(primary);
+        assert_int_equal(barrier.written.offset, primary->offset);
+    }
+}
+
+static void read_asks_the_replicas_together_with_the_primary(void **state)
+{
+    hold_at(10);
+    assert_true(confirm(0, REPLICA("a", 10)));
+    ticket = barrier_hold(&barrier);
+    assert_false(barrier_needs_replica(&barrier, 0));
+    barrier_ask_primary(&barrier);
+    assert_true(barrier_needs_replica(&barrier, 0));
+    assert_false(confirm(0, REPLICA("a", 10)));
+    assert_false(barrier_needs_replica(&barrier, 0));
+    barrier_on_primary(&barrier, PRIMARY("a", 10), now_us);
+    assert_true(is_released());
+}
+
 static void replica_needs_replid_link_and_offset(void **state)
 {
     assert_false(confirm(0, REPLICA("b", 10)));
@@ -288,6 +325,8 @@ int main(void)
         cmocka_unit_test_setup(released_offset_allows_for_an_earlier_gate, setup),
         cmocka_unit_test_setup(durable_session_ends_without_an_aof, setup),
         cmocka_unit_test_setup(durable_release_needs_watermarks_of_both, setup),
+        cmocka_unit_test_setup(only_a_write_needs_new_watermarks, setup),
+        cmocka_unit_test_setup(read_asks_the_replicas_together_with_the_primary, setup),
         cmocka_unit_test_setup(replica_needs_replid_link_and_offset, setup),
         cmocka_unit_test_setup(each_replica_counts_once, setup),
         cmocka_unit_test_setup(nothing_is_released_without_settings, setup),

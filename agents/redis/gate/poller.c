@@ -96,7 +96,7 @@ static void on_local_result(void *data, int rc, const struct barrier_position *p
         log_notice("accepting clients again: the servers make progress");
     }
     if (poller->barrier->has_session && poller->barrier->orders.is_durable)
-        gate_writer_request_last_position(poller->writer);
+        gate_writer_request_known(poller->writer, poller->barrier->written.offset);
     gate_relay_update(poller->relay);
 }
 
@@ -111,8 +111,8 @@ static void on_replica_result(void *data, int rc, const struct barrier_position 
         barrier_on_confirmation(poller->barrier, index, position->offset);
     else
         barrier_on_replica(poller->barrier, index, position);
-    if (poller->barrier->replica[index].offset >= poller->local.offset) /* It may confirm reads. */
-        server->misses = 0;
+    if (poller->barrier->replica[index].offset >= poller->barrier->written.offset)
+        server->misses = 0; /* It may confirm reads. */
 }
 
 /* ---- Connections ---- */
@@ -180,7 +180,8 @@ static void send_query(struct server *server)
         barrier_ask_replica(poller->barrier, (size_t)(server - poller->replica));
     if (server->query.is_to_gate)
         query_request(&server->query,
-                      (struct recorder_mark){poller->barrier->orders.epoch, poller->local.offset});
+                      (struct recorder_mark){poller->barrier->orders.epoch,
+                                             poller->barrier->written.offset});
     else
         query_send(&server->query, poller->barrier->orders.is_durable);
 }

@@ -69,6 +69,7 @@ static void handle_info(struct query *query, const char *text)
     position.aof_size = (int64_t)((uint64_t)info.aof_size + (uint64_t)info.aof_buffered);
     position.aof_written = info.aof_size;
     position.aof_base_size = info.aof_base_size;
+    position.changes = info.changes;
     memcpy(position.replid, info.replid, sizeof(position.replid));
     query->problem[0] = '\0';
     query->done(query->data, 0, &position);

@@ -200,9 +200,9 @@ void gate_writer_request(struct gate_writer *writer, int64_t offset)
         writer->needs_position = true;
 }
 
-void gate_writer_request_last_position(struct gate_writer *writer)
+void gate_writer_request_known(struct gate_writer *writer, int64_t offset)
 {
-    recorder_request(&writer->recorder, writer->request.position.offset);
+    recorder_request(&writer->recorder, offset);
 }
 
 bool gate_writer_needs_position(const struct gate_writer *writer)

@@ -26,8 +26,8 @@ void gate_writer_configure(struct gate_writer *writer, const struct gate_setting
 
 /* Asks for a watermark at `offset`, in the epoch of the orders. */
 void gate_writer_request(struct gate_writer *writer, int64_t offset);
-/* Likewise, at the offset of the local server's last reply. */
-void gate_writer_request_last_position(struct gate_writer *writer);
+/* Likewise, but the offset is from a reply of the local server, which is not asked again. */
+void gate_writer_request_known(struct gate_writer *writer, int64_t offset);
 
 /* Returns true if the local server must be queried. */
 bool gate_writer_needs_position(const struct gate_writer *writer);

@@ -24,8 +24,9 @@ bool barrier_is_of_epoch(const struct barrier_orders *orders,
     return position->offset >= 0 && strcmp(position->replid, orders->replid) == 0;
 }
 
-static void begin_session(struct barrier *barrier, int64_t offset)
+static void begin_session(struct barrier *barrier, const struct barrier_position *position)
 {
+    barrier->written = *position;
     barrier->has_session = true;
     barrier->watermark = barrier->confirmed = BARRIER_NO_OFFSET;
     barrier->window = BARRIER_WINDOW_MIN;
@@ -35,7 +36,7 @@ static void begin_session(struct barrier *barrier, int64_t offset)
         return;
     /* An earlier gate may have released anything that the server has by now. */
     barrier->released_epoch = barrier->orders.epoch;
-    barrier->released_offset = offset;
+    barrier->released_offset = position->offset;
 }
 
 static bool end_session(struct barrier *barrier)
@@ -96,8 +97,12 @@ static bool confirms(const struct barrier_replica *replica, const struct barrier
 
 bool barrier_needs_replica(const struct barrier *barrier, size_t replica)
 {
-    if (!barrier->count)
-        return false;
+    /* While nothing is written, the primary's reply need not be waited for. */
+    if (!barrier->count) {
+        bool is_asking = barrier->issued > barrier->stamped && barrier->asked > barrier->stamped;
+
+        return barrier->is_quiet && is_asking && barrier->replica[replica].asked < barrier->asked;
+    }
     return !confirms(&barrier->replica[replica], &barrier->batch[newest_index(barrier)]);
 }
 
@@ -201,6 +206,23 @@ static void adapt_window(struct barrier *barrier, int64_t now_us)
     barrier->window = MAX(barrier->window, (size_t)MIN(bytes, BARRIER_WINDOW_MAX));
 }
 
+/*
+ * Returns true if the server has written nothing between two replies. A PING to the replicas or a
+ * published message moves only the offset, and no disk needs it. During a rewrite, the AOF may be
+ * one that is not being appended to.
+ */
+static bool has_same_data(const struct barrier *barrier, const struct barrier_position *position)
+{
+    const struct barrier_position *written = &barrier->written;
+
+    if (position->offset == written->offset)
+        return true;
+    if (!barrier->orders.is_durable || position->is_rewriting || written->is_rewriting)
+        return false;
+    return position->aof_size == written->aof_size && position->changes == written->changes &&
+           position->aof_base_size == written->aof_base_size;
+}
+
 bool barrier_on_primary(struct barrier *barrier, const struct barrier_position *position,
                         int64_t now_us)
 {
@@ -208,8 +230,11 @@ bool barrier_on_primary(struct barrier *barrier, const struct barrier_position *
         !barrier->asked)
         return end_session(barrier);
     if (!barrier->has_session)
-        begin_session(barrier, position->offset);
-    stamp(barrier, position->offset, now_us);
+        begin_session(barrier, position);
+    barrier->is_quiet = has_same_data(barrier, position);
+    if (!barrier->is_quiet)
+        barrier->written = *position;
+    stamp(barrier, barrier->written.offset, now_us);
     release(barrier);
     track_progress(barrier, now_us);
     adapt_window(barrier, now_us);

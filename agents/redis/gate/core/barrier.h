@@ -44,6 +44,7 @@ struct barrier_position {
     int64_t aof_size;      /* The bytes of all files, once they have `offset`. */
     int64_t aof_written;   /* Likewise, but without what the server has only buffered. */
     int64_t aof_base_size; /* This changes with a rewrite. */
+    int64_t changes;       /* This counts the writes, until a save resets it. */
 };
 
 /* What redis-watch allows. See struct protocol_gate_orders. */
@@ -89,6 +90,8 @@ struct barrier {
     uint64_t queries;
     uint64_t issued;         /* The latest ticket. */
     uint64_t asked, stamped; /* The local server's last query, and its last with an offset. */
+    struct barrier_position written; /* The first reply that has covered all writes so far. */
+    bool is_quiet;                   /* The last reply has shown no new write. */
     int64_t watermark;       /* What the local node confirms in a durable epoch. */
     struct barrier_replica replica[BARRIER_REPLICAS_MAX];
     size_t first, count; /* The unconfirmed batches, in a ring buffer. */
