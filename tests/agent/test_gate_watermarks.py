@@ -6,6 +6,7 @@ RHA_OTHER_SERVERS may name further executables, separated by colons.
 
 import os
 import re
+import resource
 import shlex
 import shutil
 import signal
@@ -57,16 +58,24 @@ class Node:
                 executable=f"/proc/self/fd/{file.fileno()}",
                 pass_fds=[file.fileno()],
                 env=environment,
+                restore_signals=False,  # A limit on the size of files then acts like a full disk.
                 user=NOBODY,
                 group=NOBODY,
             )
         self._create_backlog()
         self.gate_log = directory / "gate.log"
-        with open(self.watermark, "r+b") as file, open(self.gate_log, "w") as log:
-            arguments = directory / "gate.sock", NOBODY, NOBODY, self.gate_port, HOST
-            spawn(resident_path("redis/redis-gate"), *arguments, stdin=file, stderr=log, env=environment)
-        until(self._configure, "the gate has its settings")
+        self.gate, self.spawn, self.environment = None, spawn, environment
+        self.restart_gate()
         until(self.mark, "there is a watermark")
+
+    def restart_gate(self):
+        if self.gate:
+            self.gate.kill()
+            self.gate.wait()
+        with open(self.watermark, "r+b") as file, open(self.gate_log, "w") as log:
+            arguments = resident_path("redis/redis-gate"), self.directory / "gate.sock", NOBODY, NOBODY, self.gate_port
+            self.gate = self.spawn(*arguments, HOST, stdin=file, stderr=log, env=self.environment)
+        until(self._configure, "the gate has its settings")
 
     def connect(self):
         return closing(Connection((HOST, self.port), None, 30, 30))
@@ -98,6 +107,7 @@ class Node:
             "replid": fields(self.call("INFO"))["master_replid"],
             "durable": 1,
             "required": 1,
+            "needs-sync": 1,
             "manifest": self.aof / "appendonly.aof.manifest",
         }
         body = "\n".join(shlex.quote(f"{name}={value}") for name, value in settings.items())
@@ -107,12 +117,14 @@ class Node:
             control.sendall(f"{len(body)}\n{body}".encode())
             return control.recv(2048)
 
+    def marks(self):
+        """Returns the sequence number, offset, extent and tentativeness of each watermark, the last one first."""
+        pattern = rb"sequence=(\d+) epoch=1 offset=(\d+) aof-base=\d+ aof-size=(\d+) aof-files=\d+(?: tentative=(1))?\n"
+        found = re.findall(pattern, self.watermark.read_bytes())
+        return sorted((tuple(int(value or 0) for value in values) for values in found), reverse=True)
+
     def mark(self):
-        """Returns the sequence number, offset and extent of the last watermark, or None."""
-        found = re.findall(
-            rb"sequence=(\d+) epoch=1 offset=(\d+) aof-base=\d+ aof-size=(\d+)\n", self.watermark.read_bytes()
-        )
-        return max((tuple(map(int, values)) for values in found), default=None)
+        return next(iter(self.marks()), None)
 
     def request_watermarks(self, stop):
         """Each reply that the gate holds makes it ask for one. It closes the client after some seconds."""
@@ -144,13 +156,14 @@ def write_until(node, stop, number):
         *(pytest.param(path, "--appendfsync always --io-threads 4", id=Path(path).name) for path in OTHER_SERVERS),
     ],
 )
-def test_no_watermark_is_ahead_of_the_disk(start, program, options):
+def test_only_the_last_watermark_is_ahead_of_the_disk_and_says_so(start, program, options):
     """With I/O threads, Redis 8.2 and later reply to INFO before they have written the AOF."""
-    node, stop, ahead = start(program, *options.split()), threading.Event(), []
+    node, stop, ahead, tentative = start(program, *options.split()), threading.Event(), [], []
 
     def has_enough_watermarks():
-        sequence, _, extent = node.mark()
-        ahead.extend([sequence] if extent > node.synced_extent() else [])
+        (sequence, _, _, is_tentative), *_ = marks = node.marks()
+        tentative.append(is_tentative)
+        ahead.extend(mark for mark in marks[is_tentative:] if mark[2] > node.synced_extent())
         return sequence > WATERMARKS or ahead
 
     with ThreadPoolExecutor(WRITERS + 1) as pool:
@@ -161,9 +174,11 @@ def test_no_watermark_is_ahead_of_the_disk(start, program, options):
         finally:
             stop.set()
     assert ([client.result() for client in clients], ahead) == ([None] * len(clients), [])
+    assert any(tentative)
+    until(lambda: not node.mark()[3], "the watermark is firm after the last write")
 
 
-def test_a_failed_sync_ends_the_server_and_gets_no_watermark(start):
+def test_a_failed_sync_ends_the_server_and_gets_no_firm_watermark(start):
     """Another gate would find the pages clean, and take them for synced."""
     node = start(REDIS, "--appendfsync", "no")
     node.call("SET", "before", 1)
@@ -172,8 +187,30 @@ def test_a_failed_sync_ends_the_server_and_gets_no_watermark(start):
     (node.directory / "failure").touch()
     with suppress(OSError):
         node.call("SET", "later", 1)
-    until(lambda: node.server.poll() or node.mark()[1] > before, "the gate has decided")
-    assert (node.server.poll(), node.mark()[1]) == (-signal.SIGKILL, before)
+    until(lambda: node.server.poll(), "the server has ended")
+    assert node.server.poll() == -signal.SIGKILL
+    assert all(is_tentative or offset <= before for _, offset, _, is_tentative in node.marks())
+
+
+def test_a_failed_write_ends_the_server(start):
+    """It would keep the command in its buffer, and append it to a rewritten AOF that has its effect."""
+    node = start(REDIS, "--appendfsync", "everysec")
+    node.call("SET", "large", "x" * 10000)
+    (last,) = node.aof.glob("*.incr.*")
+    resource.prlimit(node.server.pid, resource.RLIMIT_FSIZE, (last.stat().st_size,) * 2)
+    with suppress(OSError):
+        node.call("INCR", "count")
+    assert until(node.server.poll, "the server has ended") == -signal.SIGKILL
+
+
+def test_an_unreadable_aof_gets_no_watermark_unless_the_server_syncs_it(start):
+    node = start(REDIS, "--appendfsync", "everysec")
+    before = node.mark()[1]
+    node.aof.chmod(0)
+    node.restart_gate()
+    node.call("SET", "later", 1)
+    until(lambda: "lacks writes" in node.gate_log.read_text() or node.mark()[1] > before, "the gate has decided")
+    assert node.mark()[1] == before
 
 
 @pytest.mark.parametrize("first", ["PING", "BGSAVE"])

@@ -86,6 +86,20 @@ def boot(spawn, until, directory):
     return make
 
 
+def start_redis(node, directory, until, is_synchronous):
+    """Returns the agent and the password of the applications."""
+    agent = node.agent("redis", down_after=LONG_DOWN_AFTER, synchronous=is_synchronous)
+    (directory / "cib.xml").write_text(CIB.format(resource="redis", address=""))
+    agent.extra = fake_cluster_environment(directory, directory / "attributes")
+    agent.extra.update(
+        CIB_file=str(directory / "cib.xml"), OCF_RESKEY_CRM_meta_clone="0", OCF_RESKEY_CRM_meta_promoted_max="1"
+    )
+    agent.must("start")
+    password = node.secret("auth")
+    until(lambda: node.call("PING", password=password) == ["PONG"], "the server has loaded its data")
+    return agent, password
+
+
 @pytest.mark.parametrize(
     "sample, found",
     [
@@ -97,15 +111,7 @@ def boot(spawn, until, directory):
 )
 def test_redis_has_its_keys_and_logins(boot, directory, until, sample, found):
     node = boot(sample)
-    agent = node.agent("redis", down_after=LONG_DOWN_AFTER, synchronous=sample.startswith("durable"))
-    (directory / "cib.xml").write_text(CIB.format(resource="redis", address=""))
-    agent.extra = fake_cluster_environment(directory, directory / "attributes")
-    agent.extra.update(
-        CIB_file=str(directory / "cib.xml"), OCF_RESKEY_CRM_meta_clone="0", OCF_RESKEY_CRM_meta_promoted_max="1"
-    )
-    agent.must("start")
-    password = node.secret("auth")
-    until(lambda: node.call("PING", password=password) == ["PONG"], "the server has loaded its data")
+    agent, password = start_redis(node, directory, until, sample.startswith("durable"))
 
     assert set(found.split()) <= set((node.root / "run/redis-ha/redis/redis/startup").read_text().split())
     assert node.call("MGET", *KEYS, password=password) == list(KEYS.values())
@@ -115,6 +121,76 @@ def test_redis_has_its_keys_and_logins(boot, directory, until, sample, found):
     assert node.call("PING")[0] == "NOAUTH"
     assert agent.must("monitor", interval=0, level=10).reason is None
     agent.must("stop")
+
+
+WRITES = b"*3\r\n$3\r\nSET\r\n$4\r\nlate\r\n$1\r\n1\r\n" * 3
+RETRACTED = "watermark-offset=8907 watermark-loaded=1 retracted=1"
+DAMAGED = "watermark-offset=9000 damaged=41"
+
+
+def watermark_found(node):
+    startup = (node.root / "run/redis-ha/redis/redis/startup").read_text().split()
+    return [field for field in startup if re.match("watermark-[ol]|retracted|damaged", field)]
+
+
+def add_watermark(node, fields):
+    """Writes the one that follows those of durable/n1, with WRITES in its extent."""
+    text = f"sequence=41 epoch=117926937362944 offset=9000 aof-base=2 aof-size={6220 + len(WRITES)}{fields}"
+    checksum = 0xCBF29CE484222325
+    for byte in (*text.encode(), 0xFF):
+        checksum = (checksum ^ byte) * 0x100000001B3 % 2**64
+    with open(node.root / "var/lib/redis-ha/redis/redis/watermark", "r+b") as file:
+        file.seek(2 * 4096)
+        file.write(f"{checksum:016x} {text}\n".encode().ljust(512, b"\0"))
+
+
+@pytest.mark.parametrize(
+    "fields, change, found",
+    [
+        pytest.param(" tentative=1", lambda aof: aof + WRITES, "watermark-offset=9000 watermark-loaded=1", id="synced"),
+        pytest.param(" tentative=1", lambda aof: aof, RETRACTED, id="unsynced"),
+        pytest.param(" tentative=1", lambda aof: aof + WRITES[:40], RETRACTED, id="torn"),
+        pytest.param(" tentative=1", lambda aof: aof + bytes(40) + WRITES[40:], RETRACTED, id="hole"),
+        pytest.param(" tentative=1", lambda aof: aof[:-1], DAMAGED, id="short"),
+        pytest.param("", lambda aof: aof, DAMAGED, id="firm"),
+    ],
+)
+def test_only_a_watermark_that_has_overtaken_the_aof_is_retracted(boot, directory, until, fields, change, found):
+    node = boot("durable/n1")
+    aof = node.root / "var/lib/redis/appendonlydir/appendonly.aof.2.incr.aof"
+    aof.write_bytes(change(aof.read_bytes()))
+    add_watermark(node, fields)
+    for _ in range(2):
+        agent, _ = start_redis(node, directory, until, True)
+        assert watermark_found(node) == found.split()
+        agent.must("stop")
+
+
+@pytest.mark.parametrize(
+    "old, new, found",
+    [
+        pytest.param(WRITES + WRITES[:40], b"", "watermark-offset=9000 watermark-loaded=1", id="torn"),
+        pytest.param(WRITES[:40], WRITES, RETRACTED, id="torn-earlier"),
+        pytest.param(b"", WRITES, RETRACTED, id="gap"),
+    ],
+)
+def test_a_power_failure_at_the_start_of_a_rewrite_loses_nothing(boot, directory, until, old, new, found):
+    """The server has begun a new file, and nobody has synced the old one yet."""
+    node = boot("durable/n1")
+    files = node.root / "var/lib/redis/appendonlydir"
+    for name, more in (
+        ("2.incr.aof", old),
+        ("3.incr.aof", new.replace(b"late", b"last")),
+        ("manifest", b"file appendonly.aof.3.incr.aof seq 3 type i\n"),
+    ):
+        with open(files / f"appendonly.aof.{name}", "ab") as file:
+            file.write(more)
+        shutil.chown(file.name, "redis", "redis")
+    add_watermark(node, " aof-files=2 tentative=1")
+    _, password = start_redis(node, directory, until, True)
+    assert watermark_found(node) == found.split()
+    assert node.call("MGET", *KEYS, password=password) == list(KEYS.values())
+    assert node.call("EXISTS", "last", password=password) == ["0"]
 
 
 def test_sentinel_keeps_its_identity(boot):

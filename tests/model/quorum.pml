@@ -24,7 +24,7 @@
 mtype = {
     nothing, majority, comparison, recheck, promise, seal, open, catch_up, flush, last_word,
     epoch_file, fresh_reads, fsync, first_aof, one_server, committed, one_change,
-    record, own_record, reread, promise_first, extent, no_rewrite
+    record, own_record, reread, promise_first, extent, no_rewrite, both_syncs, retract, honest_tail
 }
 #define RULE(name) (WITHOUT != name)
 
@@ -66,7 +66,12 @@ bool loaded[NODES];   /* The server has that data, but does not know its positio
 bool damaged[NODES];  /* The file was found to lack some of the watermark's extent. */
 byte watermark[NODES];  /* The position that its gate has last synced. */
 #define OFFER(i)      (loaded[i] && !damaged[i] -> watermark[i] : position[i])
-#define HAS_WATERMARK(i, e) (watermark[i] == WRITTEN(e) || (!RULE(record) && aof[i] == WRITTEN(e)))
+#define IS_SYNCED(i)  (aof[i] >= watermark[i] || !RULE(both_syncs))
+#define HAS_WATERMARK(i, e) \
+    ((watermark[i] == WRITTEN(e) && IS_SYNCED(i)) || (!RULE(record) && aof[i] == WRITTEN(e)))
+/* A watermark may overtake its AOF if it follows one of the same epoch that did not. */
+#define MAY_OVERTAKE(i) (aof[i] == watermark[i] && position[i] == aof[i] + 1)
+#define HAS_OVERTAKEN(i) (watermark[i] == aof[i] + 1 && aof[i] == START(EPOCH(aof[i])))
 #define IS_HELPING(i, e)  (HAS_WATERMARK(i, e) && (promised[i] == (e) || !RULE(reread)))
 #define MAY_CONFIRM(i, e) ((HAS(confirmers[e], i) || primary[e] == i) && IS_HELPING(i, e))
 #define HAS_PRIMARY(e)    (HAS(copies[e], primary[e]) || !RULE(own_record))
@@ -134,7 +139,8 @@ inline restart_at(i, p) {
     position[i] = p;
     intact[i] = intact[i] && !RULE(catch_up)
 #if DISKS
-    loaded[i] = true
+    loaded[i] = true;
+    watermark[i] = (HAS_OVERTAKEN(i) && RULE(retract) -> aof[i] : watermark[i])
 #endif
 }
 
@@ -231,7 +237,8 @@ inline confirm(i, e) {
 /* A gate may be late, and write a watermark for an epoch that its node has ended since. */
 inline write_watermark(i) {
     position[i] > watermark[i] && EPOCH(position[i]) == EPOCH(accepted[i]) &&
-        (aof[i] == position[i] || (IS_PRIMARY(i) -> !RULE(fsync) : !RULE(first_aof))) ->
+        (aof[i] == position[i] || MAY_OVERTAKE(i) ||
+         (IS_PRIMARY(i) -> !RULE(fsync) : !RULE(first_aof))) ->
     watermark[i] = position[i];
     damaged[i] = false
 }
@@ -242,9 +249,13 @@ inline close_by_watermark(i) {
     accepted[i] = watermark[i]
 }
 
-/* The file loses its last write, or everything. A damaged server still votes. */
+/*
+ * The file loses its last write, or everything. A damaged server still votes. The guarantee assumes
+ * that such a loss does not look as if the watermark had overtaken the file.
+ */
 inline damage_aof(i, p) {
     crashes && aof[i] > p ->
+    aof[i] = (RULE(honest_tail) -> aof[i] : p);
     restart_at(i, 0);
     damaged[i] = p < watermark[i] && RULE(extent);
     aof[i] = (damaged[i] -> 0 : p) /* Nothing uses what is left, so forgetting it saves states. */

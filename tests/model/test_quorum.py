@@ -17,7 +17,8 @@ SMALL = {
     "CRASHES=2": "majority comparison seal fresh_reads last_word recheck catch_up flush",
     "EPOCHS=3": "promise open",
     "CRASHES=2 REPLACEMENTS=1": "epoch_file",
-    "CRASHES=1 DISKS=1": "fsync first_aof record own_record reread promise_first extent",
+    "CRASHES=1 DISKS=1": "fsync first_aof record own_record reread promise_first extent"
+    " both_syncs retract honest_tail",
     "CRASHES=2 DISKS=1": "",
     "EPOCHS=3 CHANGES=0xff": "one_server",
     "EPOCHS=3 SWITCHES=1": "",

@@ -185,6 +185,7 @@ struct sim_promotion {
     int node;
     bool by_operator;
     bool is_proven;
+    bool trusts_retraction;
     bool adds_server;      /* The primary has merely begun to count another server */
     bool has_acknowledged; /* Its gate has released a reply */
     uint64_t epoch;        /* 0 for a manual promotion */
@@ -220,6 +221,9 @@ struct sim_watermark {
     struct quorum_position position;
     uint32_t extent; /* The length of the AOF in stream entries */
     bool is_damaged; /* The AOF has lost some of those */
+    bool is_tentative, is_retraction;
+    struct quorum_position previous; /* A tentative one can fall back to these two */
+    uint32_t previous_extent;
 };
 
 struct sim_gate {
@@ -233,6 +237,7 @@ struct sim_gate {
     uint32_t shift;   /* That of the stream which the recorder has last seen */
     uint64_t syncing; /* Identifies the write of the watermark that is in progress */
     uint64_t syncing_since;
+    bool has_stored; /* That watermark is on disk already, before the AOF */
     /* The replies to these writes are held from `first` on, and in transit from `unread` on. */
     size_t first, unread, end;
     uint16_t pending[SIM_WRITES];
@@ -274,8 +279,11 @@ struct sim_server {
     uint32_t unconfirmed_from; /* Index into sim.write */
     int disk_stream;
     uint32_t disk_length;
-    uint32_t synced_length; /* In a durable cluster, this much of the AOF survives a power failure */
-    bool replaces_aof;      /* The next AOF on disk is a new one, with a base file of this length: */
+    uint32_t
+        synced_length;   /* In a durable cluster, this much of the AOF survives a power failure */
+    bool has_lost_power; /* Since its last start */
+    bool follows_boot;   /* That was so at its start */
+    bool replaces_aof;   /* The next AOF on disk is a new one, with a base file of this length: */
     uint32_t base_length;
     uint64_t rewrites_until; /* The end of an ordinary rewrite of the AOF */
     bool is_truncated;  /* Its files have lost data, whether or not the epoch file shows that */
@@ -490,7 +498,7 @@ struct sim {
     struct sim_standby standby;
     unsigned no_heartbeats; /* Mask of nodes whose daemons send neither heartbeats nor probes */
     enum sim_persistence persistence;
-    bool syncs_every_write; /* The servers have `appendfsync always` */
+    bool syncs_every_write;          /* The servers have `appendfsync always` */
     uint64_t aof_delay, score_delay; /* A scenario adds these to the random delays */
     enum sim_limit limit;
     bool lossless;       /* A scenario forbids every loss, in both modes */

@@ -385,6 +385,16 @@ static bool has_just_woken(const struct sim *sim, int node)
     return sim->now < sim->node[node].watch.frozen_until + 10 * MS;
 }
 
+/* Returns true if the node's disk has stalled, and those of a majority have not. */
+static bool has_lone_stall(const struct sim *sim, int node)
+{
+    int stalled = 0;
+
+    for (int i = 0; i < sim_servers(sim); i++)
+        stalled += sim->now < sim->node[i].disk_stalls_until;
+    return sim->now < sim->node[node].disk_stalls_until && 2 * stalled < sim_servers(sim);
+}
+
 /* Checks that a responsive, paused server is not killed, since it may have the last copy. */
 void check_kill(struct sim *sim, int node)
 {
@@ -396,7 +406,7 @@ void check_kill(struct sim *sim, int node)
                          server->responsive_since + 1500 * MS < sim->now;
     bool has_only_files = sim_is_durable(sim) && server->emptied && !server->length;
 
-    if (sim_is_durable(sim) && sim->now < n->disk_stalls_until && server->role == MEMBER_ROLE_PRIMARY)
+    if (sim_is_durable(sim) && server->role == MEMBER_ROLE_PRIMARY && has_lone_stall(sim, node))
         return; /* Its gate cannot sync, and the replicas have all that it has acknowledged. */
     if (is_paused && is_responsive && !has_only_files && !has_just_woken(sim, node))
         sim_violation(sim, "no needless kill", "n%d was killed although responsive and paused",

@@ -14,6 +14,7 @@
 #define POLL_INTERVAL  (100 * MS)
 #define FAULT_POLLS    200    /* A gate fails once in this many polls. */
 #define HUNG_LIMIT     SECOND /* Its daemon kills a gate that takes no orders for this long. */
+#define SETTLE_TIME    SECOND /* By then, a sync has ended, and its watermark is firm. */
 #define RECOVERY_LIMIT (3 * SECOND)
 
 static uint64_t draw(struct sim *sim, uint64_t limit)
@@ -146,6 +147,19 @@ static void release_replies(struct sim *sim, struct sim_gate *gate)
 
 /* ---- The watermark ---- */
 
+static void store_watermark(struct sim_node *n, uint32_t extent)
+{
+    struct sim_watermark *stored = &n->watermark;
+    struct recorder_mark mark = n->gate.recorder.written;
+
+    stored->previous = stored->position;
+    stored->previous_extent = stored->extent;
+    stored->position = (struct quorum_position){mark.epoch, (uint64_t)mark.offset};
+    stored->extent = extent;
+    stored->is_tentative = n->gate.recorder.may_overtake && extent > stored->previous_extent;
+    stored->is_retraction = false;
+}
+
 /* Starts a write if one is due, and tells the barrier what the local node confirms. */
 static void update_watermark(struct sim *sim, int node)
 {
@@ -159,6 +173,9 @@ static void update_watermark(struct sim *sim, int node)
         event->b = gate->syncing = ++sim->gate_queries;
         gate->syncing_since = sim->now;
         event->c = (uint64_t)gate->recorder.on_disk.offset + gate->shift;
+        gate->has_stored = gate->recorder.may_overtake && sim->now >= n->disk_stalls_until;
+        if (gate->has_stored)
+            store_watermark(n, (uint32_t)event->c);
     }
     barrier_on_watermark(&gate->barrier, recorder_confirm(&gate->recorder, n->watermark.ended));
     release_replies(sim, gate);
@@ -168,13 +185,12 @@ static void update_watermark(struct sim *sim, int node)
 static void complete_write(struct sim *sim, int node, uint32_t extent)
 {
     struct sim_node *n = &sim->node[node];
-    struct recorder_mark mark = n->gate.recorder.written;
 
     if (n->server.up)
         server_sync_aof(sim, node);
     n->server.synced_length = MAX(n->server.synced_length, MIN(extent, n->server.disk_length));
-    n->watermark.position = (struct quorum_position){mark.epoch, (uint64_t)mark.offset};
-    n->watermark.extent = extent;
+    if (!n->gate.has_stored)
+        store_watermark(n, extent);
     n->watermark.is_damaged = !n->server.live && n->server.disk_length < extent;
     recorder_on_written(&n->gate.recorder, true);
     update_watermark(sim, node);
@@ -428,6 +444,9 @@ void gate_end(struct sim *sim, int node)
     if (!gate->running)
         return;
     sim_trace(sim, node, "gate exits");
+    if (!gate->recorder.is_writing && gate->recorder.synced.epoch &&
+        sim->now > MAX(gate->syncing_since, gate->frozen_until) + SETTLE_TIME)
+        sim->node[node].watermark.is_tentative = false;
     gate->running = false;
     gate->frozen_until = gate->syncing = 0;
     discard_replies(gate);

@@ -126,11 +126,35 @@ static void set_role(struct sim *sim, struct sim_server *server, enum member_rol
     server->role = role;
 }
 
+/* Compares the AOF with the watermark, as the agent does before a start. */
+static void check_watermark(struct sim *sim, int node)
+{
+    struct sim_node *n = &sim->node[node];
+    struct sim_watermark *mark = &n->watermark;
+
+    if (!mark->is_tentative)
+        return;
+    mark->is_tentative = false;
+    if (n->server.disk_stream < 0 || n->server.disk_length >= mark->extent)
+        return;
+    mark->is_damaged = true;
+    if (!n->server.follows_boot || n->server.disk_length < mark->previous_extent)
+        return;
+    sim_trace(sim, node, "retracts its watermark");
+    mark->position = mark->previous;
+    mark->extent = mark->previous_extent;
+    mark->is_damaged = false;
+    mark->is_retraction = true;
+}
+
 /* Starts a new server process from the data on disk. */
 void server_start(struct sim *sim, int node)
 {
     struct sim_server *server = &sim->node[node].server;
 
+    server->follows_boot = server->has_lost_power;
+    server->has_lost_power = false;
+    check_watermark(sim, node);
     server->up = true;
     server->hung = server->stopped = server->paused = server->script = server->live = false;
     server->epoch_pending = server->has_replid2 = server->replaces_aof = false;
@@ -220,12 +244,12 @@ void server_lose_unsynced(struct sim *sim, int node)
 {
     struct sim_server *server = &sim->node[node].server;
 
+    server->has_lost_power = true;
     if (!sim_is_durable(sim) || sim->syncs_every_write || server->disk_stream < 0)
         return;
     if (server->disk_length > server->synced_length && sim_chance(sim, 80))
-        server->disk_length =
-            server->synced_length +
-            (uint32_t)sim_below(sim, server->disk_length - server->synced_length);
+        server->disk_length = server->synced_length +
+                              (uint32_t)sim_below(sim, server->disk_length - server->synced_length);
     server->synced_length = server->disk_length;
     sim_trace(sim, node, "its AOF ends at %d:%u", server->disk_stream, server->disk_length);
 }
@@ -516,6 +540,8 @@ void server_snapshot(const struct sim *sim, int node, struct info_snapshot *snap
     snapshot->files = server->files;
     snapshot->watermark = server->watermark.position;
     snapshot->has_loaded_watermark = server->had_files && !server->watermark.is_damaged;
+    snapshot->may_lack_tail = server->follows_boot && !sim->syncs_every_write;
+    snapshot->has_retracted = server->watermark.is_retraction;
     snapshot->has_load_errors = server->has_load_errors;
     snapshot->eligible = sim->now >= server->rejects_until && !pacemaker_awaits_fencing(sim, node);
     snapshot->full = server_is_full(sim, node);

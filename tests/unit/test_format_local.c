@@ -34,6 +34,7 @@ struct gate_request {
     struct redis_address server, replica;
     struct privileges owner;
     char username[16], password[16], manifest[16];
+    bool needs_sync;
     uint8_t key[2][GATE_KEY_SIZE];
     struct protocol_gate_orders orders;
 };
@@ -49,9 +50,13 @@ static const struct piece gate_sample[] = {
           orders.replid.byte, [0] = 0xf3, [19] = 0xff),
     BOOLEAN("\ndurable=", orders.is_durable),
     BOOLEAN("\naof-abandoned=", orders.has_abandoned_aof),
+    VALUE("\nawaits-work=1", orders.awaits_work, true),
+    OR("", orders.awaits_work, false),
     VALUE("\nrequired=1012", orders.required, 1012),
     VALUE("\non-disk=1014", orders.on_disk, 1014),
     VALUE("\nmanifest=/a\t.manifest", manifest, "/a\t.manifest"),
+    VALUE("\nneeds-sync=1", needs_sync, true),
+    OR("", needs_sync, false),
     VALUE("\nkey=f400000000000000000000000000000000000000000000000000000000000000", key[0], 0xf4),
     VALUE("\nreplica1=192.0.2.12", replica.host, "192.0.2.12"),
     VALUE(" 1013", replica.port, 1013),
@@ -90,6 +95,7 @@ static char *write_gate(const void *record)
                                                     .password = sample->password};
     gate_being_written = sample;
     watch.local.process.pid = sample->pid;
+    watch.local.syncs_aof = !sample->needs_sync;
     strcpy(watch.local.aof_manifest, sample->manifest);
     protocol.member[0].last.reachability.targets.port[PATH_GATE] = (uint16_t)sample->replica.port;
     orders.replica[1] = 2;
@@ -111,6 +117,7 @@ static bool read_gate(const char *wire, void *record)
     assert_int_equal(fields_from_list(&settings, gate_setting_fields, &values), 0);
     gate_poller_configure(poller, &values, &settings);
     strcpy(read->manifest, values.manifest);
+    read->needs_sync = values.needs_sync;
     memcpy(read->key[0], values.key, GATE_KEY_SIZE);
     memcpy(read->key[1], poller->replica[1].key, GATE_KEY_SIZE);
     login_open(&login, &poller->settings);
@@ -126,6 +133,7 @@ static bool read_gate(const char *wire, void *record)
     read->orders.epoch = barrier.orders.epoch;
     read->orders.is_durable = barrier.orders.is_durable;
     read->orders.has_abandoned_aof = values.has_abandoned_aof;
+    read->orders.awaits_work = values.awaits_work;
     read->orders.required = (uint32_t)barrier.orders.required;
     read->orders.on_disk = (uint64_t)barrier.orders.on_disk;
     login_close(&login);

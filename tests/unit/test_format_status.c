@@ -141,6 +141,7 @@ static const struct piece epochs_sample[] = {
     IMPLIED(protocol.timelines[0].servers.count, 2),
     VALUE(" server=1020", protocol.timelines[0].servers.node[0], 1020),
     VALUE(" server=1021", protocol.timelines[0].servers.node[1], 1021),
+    SPARSE_FLAG(" retraction", protocol.timelines[0].trusts_retraction),
     VALUE(" given-up=1022", protocol.timelines[0].given_up, 1022),
     OR("", protocol.timelines[0].given_up, 0),
     FIXED("\nupstream"),

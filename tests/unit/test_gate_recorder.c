@@ -66,6 +66,28 @@ static void first_request_must_be_reached(void **state)
     assert_int_equal(answer(20, 10), 10);
 }
 
+static bool overtakes(int64_t offset)
+{
+    assert_int_equal(answer(offset, offset), offset);
+    return recorder.may_overtake;
+}
+
+static void only_a_successor_for_the_same_files_overtakes_the_aof(void **state)
+{
+    assert_false(overtakes(10));
+    assert_true(overtakes(20));
+    replica.is_rewriting = true;
+    assert_false(overtakes(30));
+    replica.is_rewriting = false;
+    replica.aof_base_size++;
+    assert_false(overtakes(40));
+    assert_true(overtakes(50));
+    recorder_on_position(&recorder, nullptr);
+    assert_false(overtakes(60));
+    orders.epoch++;
+    assert_false(overtakes(70));
+}
+
 static void watermark_never_decreases(void **state)
 {
     recorder.written = (struct recorder_mark){2, 20};
@@ -115,6 +137,7 @@ int main(void)
         cmocka_unit_test_setup(watermark_is_what_was_requested_and_reached, setup),
         cmocka_unit_test_setup(first_request_must_be_reached, setup),
         cmocka_unit_test_setup(watermark_never_decreases, setup),
+        cmocka_unit_test_setup(only_a_successor_for_the_same_files_overtakes_the_aof, setup),
         cmocka_unit_test_setup(only_a_new_epoch_or_aof_needs_a_sync_at_the_same_offset, setup),
         cmocka_unit_test_setup(first_aof_after_a_full_sync_confirms_nothing, setup),
     };

@@ -89,18 +89,25 @@ static void report_uncounted_replica(const struct facts_node *node, struct findi
                  finding_flag(true));
 }
 
+static bool needs_own_sync(const struct facts_node *node)
+{
+    const struct gate_status *gate = facts_gate(node);
+
+    if (gate && gate->state >= GATE_STANDBY && !gate->syncs_aof)
+        return true;
+    return str_eq(facts_selfcheck(node)->user, "root") ||
+           str_starts(facts_server_version(&node->redis), "Redis 6.");
+}
+
 void rule_durability(const struct facts *facts, const struct facts_node *node,
                      struct findings *findings)
 {
-    const struct gate_status *gate = facts_gate(node);
-    bool has_older_gate = gate && gate->state >= GATE_STANDBY && !gate->syncs_aof;
-
     if (!facts_want_durable(facts) || !node->redis.lacks_fsync)
         return;
     finding_set(set_redis_cli(findings_add(findings, FINDING_SERVER_NOT_DURABLE, node->name), node),
                 "is_in_memory", finding_flag(!facts->report.is_durable), "has_other_config",
                 finding_flag(facts_selfcheck(node)->durable == 0), "needs_own_sync",
-                finding_flag(has_older_gate || str_eq(facts_selfcheck(node)->user, "root")));
+                finding_flag(needs_own_sync(node)));
 }
 
 void rule_replica_gate(const struct facts *facts, const struct facts_node *node,

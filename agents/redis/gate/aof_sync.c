@@ -15,8 +15,8 @@
 #include <signal.h>
 
 /*
- * After this, the server is asked again. With `appendfsync everysec`, it postpones a write while its
- * own sync runs, and needs an event to notice the end of that.
+ * After this, the server is asked again. With `appendfsync everysec`, it postpones a write while
+ * its own sync runs, and needs an event to notice the end of that.
  */
 constexpr int BUFFER_WAIT_MS = 2;
 constexpr int PAUSE_MIN_US = 20;
@@ -101,6 +101,12 @@ static bool are_outdated(const struct aof_files *files, const char *path)
 
 /* ---- The sync ---- */
 
+void aof_sync_kill_server(pid_t server)
+{
+    if (server > 0 && kill(server, SIGKILL) == 0)
+        log_error("killed the server, because a write or a sync of its AOF has failed");
+}
+
 /*
  * Returns 0 or -errno. Linux reports a failure only once, and then takes the pages for written. So
  * the server must not append to them, and its next start must read what the disk really has.
@@ -111,9 +117,7 @@ static int sync_file(int fd, pid_t server)
 
     if (!rc)
         return 0;
-    log_error("killing the server, because a sync of its AOF has failed");
-    if (server > 0)
-        (void)kill(server, SIGKILL);
+    aof_sync_kill_server(server);
     (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
     return rc;
 }
@@ -149,28 +153,35 @@ static int sync_all(const struct aof_sync_request *request, const struct aof_fil
     return rc;
 }
 
-/* Syncs the files up to `extent`, and takes them over if they are new. Returns 0 or -errno. */
-static int sync_files(struct aof_sync *sync, const struct aof_sync_request *request,
-                      struct aof_files *files, uint64_t extent)
+/* Syncs new files, and takes them over. Returns 0 or -errno. */
+static int adopt_files(struct aof_sync *sync, const struct aof_sync_request *request,
+                       struct aof_files *files, uint64_t extent)
 {
-    bool is_same = has_same_files(&sync->files, files);
-    int rc = 0;
+    int rc = sync->files.last_fd >= 0 ? sync_file(sync->files.last_fd, request->server_pid) : 0;
 
-    if (is_same && extent == sync->extent)
-        return 0;
-    if (sync->files.last_fd >= 0)
-        rc = sync_file(sync->files.last_fd, request->server_pid);
-    if (!rc && !is_same)
+    if (!rc)
         rc = sync_all(request, files);
     if (rc)
         return rc;
-    sync->extent = extent;
-    if (is_same)
-        return 0;
+    sync->extent = sync->due_extent = extent;
     aof_files_close(&sync->files);
     sync->files = *files;
     *files = (struct aof_files)AOF_FILES_CLOSED;
     return 0;
+}
+
+bool aof_sync_is_due(const struct aof_sync *sync)
+{
+    return sync->due_extent != sync->extent;
+}
+
+int aof_sync_finish(struct aof_sync *sync, pid_t server)
+{
+    int rc = aof_sync_is_due(sync) ? sync_file(sync->files.last_fd, server) : 0;
+
+    if (!rc)
+        sync->extent = sync->due_extent;
+    return rc;
 }
 
 static int skip_unreadable(struct aof_sync *sync, const char *path)
@@ -182,10 +193,10 @@ static int skip_unreadable(struct aof_sync *sync, const char *path)
     return 0;
 }
 
-/* This is aof_sync_run() with files that the caller closes. */
-static int check_and_sync(struct aof_sync *sync, const struct aof_sync_request *request,
-                          struct aof_files *files, const struct watermark *previous,
-                          struct watermark *mark)
+/* This is aof_sync_begin() with files that the caller closes. */
+static int check_files(struct aof_sync *sync, const struct aof_sync_request *request,
+                       struct aof_files *files, const struct watermark *previous,
+                       struct watermark *mark)
 {
     int rc = await_files(sync, request, files);
 
@@ -197,18 +208,22 @@ static int check_and_sync(struct aof_sync *sync, const struct aof_sync_request *
     if (rc)
         return rc;
     mark->aof_base = files->manifest.base;
+    mark->aof_files = request->needs_sync ? files->manifest.paths.count : 0;
     mark->aof_size = extent_of(files, &request->position);
     if (!aof_files_are_complete(files, mark->aof_size, previous) ||
         is_abandoned(sync, request, files))
         return -ENODATA;
-    return sync_files(sync, request, files, mark->aof_size);
+    if (!has_same_files(&sync->files, files))
+        return adopt_files(sync, request, files, mark->aof_size);
+    sync->due_extent = mark->aof_size;
+    return 0;
 }
 
-int aof_sync_run(struct aof_sync *sync, const struct aof_sync_request *request,
-                 const struct watermark *previous, struct watermark *mark)
+int aof_sync_begin(struct aof_sync *sync, const struct aof_sync_request *request,
+                   const struct watermark *previous, struct watermark *mark)
 {
     cleanup_aof_files struct aof_files files = AOF_FILES_CLOSED;
-    int rc = check_and_sync(sync, request, &files, previous, mark);
+    int rc = check_files(sync, request, &files, previous, mark);
 
     return rc == -ENODATA && are_outdated(&files, request->path) ? -EAGAIN : rc;
 }

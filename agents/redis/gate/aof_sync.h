@@ -25,6 +25,7 @@ struct aof_sync {
     /* These were synced up to `extent`. They stay open, so that no error of the disk is missed. */
     struct aof_files files;
     uint64_t extent;
+    uint64_t due_extent; /* aof_sync_finish() syncs them up to here. */
     uint64_t base;
     int64_t base_since_us; /* The manifest has had that base file since then; 0 if never read. */
     int server_fd;         /* The server's descriptor of the last file, when it was last seen. */
@@ -34,16 +35,28 @@ struct aof_sync {
 #define AOF_SYNC_CLOSED {.files = AOF_FILES_CLOSED}
 
 /*
- * Syncs the files up to the request's position, and sets the extent in *mark. `previous` is the
- * watermark that the files must still have, or all zero. This blocks for as long as the disk
- * takes. Returns 0, -EAGAIN if a later reply is needed, -ENODATA if the files lack the position, or
- * the -errno of a sync. If that of a file fails, the server is killed.
+ * Checks that the files have the request's position, and sets the extent in *mark. `previous` is
+ * the watermark that they must still have, or all zero. New files are synced at once. Returns 0,
+ * -EAGAIN if a later reply is needed, -ENODATA if the files lack the position, or the -errno of a
+ * sync.
  *
  * If the gate's user may not read the files, as with a server that runs as root, and that server
  * syncs each write by itself, the result is 0 without an extent.
  */
-[[nodiscard]] int aof_sync_run(struct aof_sync *sync, const struct aof_sync_request *request,
-                               const struct watermark *previous, struct watermark *mark);
+[[nodiscard]] int aof_sync_begin(struct aof_sync *sync, const struct aof_sync_request *request,
+                                 const struct watermark *previous, struct watermark *mark);
+
+/* Returns true if the same files as before have grown, and have yet to be synced. */
+bool aof_sync_is_due(const struct aof_sync *sync);
+
+/*
+ * Syncs them if that is due. Returns 0 or -errno. Both functions block for as long as the disk
+ * takes, and kill the server if the sync of a file fails.
+ */
+[[nodiscard]] int aof_sync_finish(struct aof_sync *sync, pid_t server);
 void aof_sync_close(struct aof_sync *sync);
+
+/* Ends a server whose AOF has failed, as it would itself with `appendfsync always`. */
+void aof_sync_kill_server(pid_t server);
 
 #endif

@@ -2,6 +2,7 @@
 agents_libagents_a_SOURCES += \
 	%D%/aof_sync.c %D%/aof_sync.h \
 	%D%/channel.c %D%/channel.h \
+	%D%/job.c %D%/job.h \
 	%D%/poller.c %D%/poller.h \
 	%D%/query.c %D%/query.h \
 	%D%/relay.c %D%/relay.h \

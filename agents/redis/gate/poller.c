@@ -179,9 +179,8 @@ static void send_query(struct server *server)
     else
         barrier_ask_replica(poller->barrier, (size_t)(server - poller->replica));
     if (server->query.is_to_gate)
-        query_request(&server->query,
-                      (struct recorder_mark){poller->barrier->orders.epoch,
-                                             poller->barrier->written.offset});
+        query_request(&server->query, (struct recorder_mark){poller->barrier->orders.epoch,
+                                                             poller->barrier->written.offset});
     else
         query_send(&server->query, poller->barrier->orders.is_durable);
 }

@@ -6,6 +6,7 @@
 #include "agents/redis/gate/query.h"
 
 #include "lib/base/socket.h"
+#include "lib/base/str.h"
 #include "lib/redis/info.h"
 #include <errno.h>
 #include <string.h>
@@ -64,6 +65,7 @@ static void handle_info(struct query *query, const char *text)
     position.is_linked = info.role == REDIS_ROLE_REPLICA && info.link_up;
     position.offset = redis_info_offset(&info);
     position.has_aof = info.aof_enabled;
+    position.has_aof_error = info.aof_enabled && str_eq(info.aof_write_status, "err");
     position.is_rewriting = info.aof_rewriting || info.aof_rewrite_scheduled;
     position.backlog_start = info.has_backlog ? info.backlog_start : INT64_MAX;
     position.aof_size = (int64_t)((uint64_t)info.aof_size + (uint64_t)info.aof_buffered);

@@ -23,7 +23,7 @@
 /* One direction of one client buffers more while all buffers together have less. */
 constexpr size_t BUDGET = 32 << 20;
 constexpr size_t BUFFER_LARGE = BARRIER_WINDOW_MAX; /* Up to half of the budget */
-constexpr size_t BUFFER_SMALL = 256 << 10;              /* Up to all of it */
+constexpr size_t BUFFER_SMALL = 256 << 10;          /* Up to all of it */
 constexpr size_t BUFFER_MIN = 8 << 10;
 constexpr int READ_MAX = 64 << 10;
 constexpr int SHARE_MIN = 512;

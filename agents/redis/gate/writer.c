@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Each job first syncs the AOF, and then the watermark that vouches for it. If the files lack the
- * server's position, nothing is confirmed until a later reply matches them.
+ * If the files lack the server's position, nothing is confirmed until a later reply matches them.
  */
 #include "agents/redis/gate/writer.h"
 
-#include "agents/redis/gate/aof_sync.h"
+#include "agents/redis/gate/job.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/base/memory.h"
 #include "lib/ha/redis_resource/data/watermark.h"
 #include <errno.h>
-#include <pthread.h>
 #include <sys/param.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -19,18 +17,6 @@
 constexpr int AVERAGED_SYNCS = 8;
 /* A server that takes longer to be asked again is busy, whatever its disk does. */
 constexpr int RETRY_US = 100000;
-
-/* The thread owns this from the request for a write until it has sent the result. */
-struct job {
-    int fd, socket;
-    struct aof_sync aof;
-    struct aof_sync_request request;
-    struct watermark mark; /* The last one in the file. */
-    pid_t marked_pid;      /* The server process that it is about, or 0 if that is unknown. */
-    struct recorder_mark unloaded; /* As in struct gate_settings. */
-    struct recorder_mark next;
-    bool has_synced_file;
-};
 
 struct gate_writer {
     struct recorder recorder;
@@ -46,69 +32,10 @@ struct gate_writer {
     struct barrier_position synced;
     uint64_t syncing_bytes, syncs, synced_us, recent_sync_us;
 
-    pthread_t thread;
     int socket;
     struct event *finished;
     struct job job;
 };
-
-/* ---- The thread ---- */
-
-/*
- * Returns true if the files must still have the last watermark. A forced promotion can begin an
- * epoch without it, and an AOF that replaces a damaged one can have the same base number.
- */
-static bool is_mark_binding(const struct job *job)
-{
-    const struct watermark *mark = &job->mark;
-
-    if (job->marked_pid && job->marked_pid == job->request.server_pid)
-        return true;
-    if (mark->epoch == job->unloaded.epoch && mark->offset == (uint64_t)job->unloaded.offset)
-        return false;
-    return mark->epoch == job->next.epoch;
-}
-
-/* Returns 0, an error of aof_sync_run(), or another -errno. */
-static int run_job(struct job *job)
-{
-    struct watermark mark = {.sequence = job->mark.sequence + 1,
-                             .epoch = job->next.epoch,
-                             .offset = (uint64_t)job->next.offset};
-    struct watermark previous = {};
-    int rc;
-
-    /* Whatever has overwritten the file may have changed `ended` too, so a new one is needed. */
-    if (watermark_read(job->fd).is_unreadable)
-        return -EBADMSG;
-    /* A killed gate may have left its last watermark unsynced. The other slot must outlast that. */
-    if (!job->has_synced_file && fdatasync(job->fd))
-        return -errno;
-    job->has_synced_file = true;
-    if (is_mark_binding(job))
-        previous = job->mark;
-    rc = aof_sync_run(&job->aof, &job->request, &previous, &mark);
-    if (rc)
-        return rc;
-    job->mark = mark;
-    job->marked_pid = job->request.server_pid;
-    return watermark_write(job->fd, &mark);
-}
-
-static void *run_jobs(void *data)
-{
-    struct job *job = data;
-    char request;
-
-    while (TEMP_FAILURE_RETRY(recv(job->socket, &request, 1, 0)) == 1) {
-        int rc = run_job(job);
-
-        (void)send(job->socket, &rc, sizeof(rc), MSG_NOSIGNAL);
-    }
-    return nullptr;
-}
-
-/* ---- The event loop ---- */
 
 static void record_duration(struct gate_writer *writer, int rc)
 {
@@ -175,6 +102,7 @@ int gate_writer_update(struct gate_writer *writer)
     job->request = writer->request;
     job->unloaded = writer->unloaded;
     job->next = writer->recorder.written;
+    job->may_overtake = writer->recorder.may_overtake;
     return send(writer->socket, "", 1, 0) == 1 ? 0 : -errno;
 }
 
@@ -213,6 +141,11 @@ bool gate_writer_needs_position(const struct gate_writer *writer)
 void gate_writer_on_position(struct gate_writer *writer, const struct barrier_position *position,
                              int64_t asked_us)
 {
+    /* The server keeps what it could not write, and a rewrite would then have that twice. */
+    if (position && position->has_aof_error && writer->recorder.orders->is_durable) {
+        aof_sync_kill_server(writer->request.server_pid);
+        position = nullptr;
+    }
     recorder_on_position(&writer->recorder, position);
     if (position)
         writer->request.position = *position;
@@ -252,19 +185,13 @@ struct gate_writer *gate_writer_open(struct event_base *base, const struct barri
 {
     struct gate_writer *writer = xcalloc(1, sizeof(*writer));
     struct watermark mark = watermark_read(fd);
-    int ends[2];
 
-    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends))
-        abort();
     writer->recorder =
         (struct recorder){.orders = orders, .written = {mark.epoch, (int64_t)mark.offset}};
     writer->ended = watermark_map_ended(fd);
-    writer->socket = ends[0];
-    writer->job = (struct job){.fd = fd, .socket = ends[1], .aof = AOF_SYNC_CLOSED, .mark = mark};
-    writer->finished = event_new(base, ends[0], EV_READ | EV_PERSIST, on_finished, writer);
+    writer->socket = job_open(&writer->job, fd);
+    writer->finished = event_new(base, writer->socket, EV_READ | EV_PERSIST, on_finished, writer);
     if (!writer->finished || event_add(writer->finished, nullptr))
-        abort();
-    if (pthread_create(&writer->thread, nullptr, run_jobs, &writer->job))
         abort();
     return writer;
 }
@@ -273,8 +200,6 @@ void gate_writer_close(struct gate_writer *writer)
 {
     event_free(writer->finished);
     close(writer->socket);
-    (void)pthread_join(writer->thread, nullptr);
-    close(writer->job.socket);
-    aof_sync_close(&writer->job.aof);
+    job_close(&writer->job);
     free(writer);
 }

@@ -104,7 +104,7 @@ static const struct {
     {"is_writing_aof", "while it is writing its AOF", nullptr},
     {"journal_since", "after a failover, unless memory ran out", nullptr},
     {"lacks_fsync", "if it does not sync every write", nullptr},
-    {"needs_own_sync", "if it runs as root, or with an older gate", nullptr},
+    {"needs_own_sync", "if it is Redis 6, or runs as root or with an older gate", nullptr},
     {"lacks_landlock", "if the kernel lacks Landlock", nullptr},
     {"lacks_sample", "if no save has been measured", "otherwise"},
     {"lacks_seccomp", "if the kernel lacks seccomp filters", nullptr},

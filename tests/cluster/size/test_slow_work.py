@@ -30,7 +30,8 @@ def undisturbed(cluster, report_figure):
             yield connection
             took = time.monotonic() - began
             report_figure(f"{title}: {took:.1f} s, and a bystander waited {downtime(bystander):.2f} s")
-            assert (idle.report()["closed"], bystander.verdict.errors["plain"]) == (0, {})
+            # Redis itself replies BUSY once a script has run for five seconds.
+            assert (idle.report()["closed"], set(bystander.verdict.errors["plain"]) - {"BUSY"}) == (0, set())
         assert (cluster.server_processes(), cluster.promoted(), full_syncs(cluster)) == before
         cluster.via_vip("FLUSHALL")
         wait_ok(cluster)

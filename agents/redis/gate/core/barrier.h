@@ -24,7 +24,7 @@
 #define BARRIER_REPLICAS_MAX 9
 #define BARRIER_BATCHES_MAX  256
 #define BARRIER_REPLID_SIZE  41
-#define BARRIER_LIMIT_US     4000000 /* The servers may make no progress for this long. */
+#define BARRIER_LIMIT_US     4000000  /* The servers may make no progress for this long. */
 #define BARRIER_WORK_US      30000000 /* Slow work on a write postpones that by up to this. */
 #define BARRIER_NO_OFFSET    (-1)
 /* The window is what the servers confirm in this time, within these limits in bytes. */
@@ -39,7 +39,8 @@ struct barrier_position {
     char replid[BARRIER_REPLID_SIZE];
     int64_t offset;
     bool has_aof;
-    bool is_rewriting; /* A rewrite of the AOF is running or scheduled. */
+    bool has_aof_error; /* Its last write or its own sync of that has failed. */
+    bool is_rewriting;  /* A rewrite of the AOF is running or scheduled. */
     int64_t backlog_start;
     int64_t aof_size;      /* The bytes of all files, once they have `offset`. */
     int64_t aof_written;   /* Likewise, but without what the server has only buffered. */
@@ -92,7 +93,7 @@ struct barrier {
     uint64_t asked, stamped; /* The local server's last query, and its last with an offset. */
     struct barrier_position written; /* The first reply that has covered all writes so far. */
     bool is_quiet;                   /* The last reply has shown no new write. */
-    int64_t watermark;       /* What the local node confirms in a durable epoch. */
+    int64_t watermark;               /* What the local node confirms in a durable epoch. */
     struct barrier_replica replica[BARRIER_REPLICAS_MAX];
     size_t first, count; /* The unconfirmed batches, in a ring buffer. */
     struct barrier_batch batch[BARRIER_BATCHES_MAX];

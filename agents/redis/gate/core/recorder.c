@@ -53,6 +53,7 @@ void recorder_on_position(struct recorder *recorder, const struct barrier_positi
     if (position->aof_base_size != recorder->aof_base_size)
         recorder->has_old_extent = true;
     recorder->aof_base_size = position->aof_base_size;
+    recorder->is_rewriting = position->is_rewriting;
 }
 
 /*
@@ -67,6 +68,16 @@ static int64_t lowest_offset(const struct recorder *recorder)
     return MAX(recorder->first_request, offset_of(recorder, recorder->written));
 }
 
+/*
+ * A start can fall back only to a watermark of the same epoch and files. It trusts any later base
+ * file, although a rewrite that has begun earlier leaves the last writes in the incremental one.
+ */
+static bool may_overtake(const struct recorder *recorder)
+{
+    return offset_of(recorder, recorder->synced) >= 0 && !recorder->has_old_extent &&
+           !recorder->is_rewriting;
+}
+
 bool recorder_begin_write(struct recorder *recorder)
 {
     int64_t offset =
@@ -76,6 +87,7 @@ bool recorder_begin_write(struct recorder *recorder)
         return false;
     if (offset == offset_of(recorder, recorder->synced) && !recorder->has_old_extent)
         return false;
+    recorder->may_overtake = may_overtake(recorder);
     recorder->written = (struct recorder_mark){recorder->orders->epoch, offset};
     recorder->has_old_extent = false;
     recorder->is_writing = true;

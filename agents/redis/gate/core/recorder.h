@@ -24,11 +24,13 @@ struct recorder {
     struct recorder_mark written; /* The highest watermark that the file may have. */
     struct recorder_mark synced;  /* The last one that this gate has synced. */
     bool is_writing;
+    bool may_overtake; /* The present write need not wait for the sync of the AOF. */
 
     struct recorder_mark requested;
     int64_t first_request;        /* The first offset that was requested in that epoch. */
     struct recorder_mark on_disk; /* The server's last position, if its AOF had all of it. */
     int64_t aof_base_size;
+    bool is_rewriting;
     bool has_old_extent; /* The AOF may have been replaced since the last write began. */
 };
 

@@ -193,7 +193,9 @@ static void log_local_server(const struct decision_log *log, const struct decisi
     if (last->is_local_primary && has_crashed)
         log_error("the local primary exited unexpectedly; check the Redis log and the kernel log");
     if (now->is_local_primary && has_state_changed && now->server == MEMBER_SERVER_HUNG)
-        log_error("the local primary does not respond, as confirmed by a second witness");
+        log_error("%s", log->watch->protocol->server.silent
+                            ? "the local primary does not respond, as confirmed by a second witness"
+                            : "the local primary's gate cannot sync, while the other disks work");
 }
 
 static void log_silent_nodes(struct decision_log *log)

@@ -299,6 +299,8 @@ static void add_promotion(const struct watch *watch, size_t index, struct report
     promotion->cause = entry->promotion.cause;
     /* A restore discards acknowledged writes on purpose, so there is nothing to prove. */
     promotion->proof = entry->promotion.is_restore ? REDIS_PROOF_NOT_NEEDED : timeline->proof;
+    if (timeline->trusts_retraction) /* Neither a loss nor its absence can be claimed. */
+        promotion->proof = REDIS_PROOF_NOT_NEEDED;
     promotion->downtime_ms = entry->promotion.downtime_ms;
     promotion->is_unobserved = entry->promotion.is_unobserved;
     promotion->is_restore = entry->promotion.is_restore;

@@ -91,6 +91,7 @@ static const struct field quorum_fields[] = {
     FIELD("durable", struct redis_timeline, is_durable, .is_required = true),
     FIELD("proof", struct redis_timeline, proof, .is_required = true),
     FIELD_LIST("server", struct redis_timeline, servers.node, servers.count, .is_required = true),
+    FIELD("retraction", struct redis_timeline, trusts_retraction, .omits_zero = true),
     FIELD("given-up", struct redis_timeline, given_up, .omits_zero = true),
     {},
 };

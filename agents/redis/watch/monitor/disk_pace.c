@@ -7,8 +7,8 @@
 
 #include <sys/param.h>
 
-/* This is 20 MB/s, a third of what the smallest volumes of the clouds provide. */
-constexpr uint64_t BYTES_PER_MS = 20000;
+/* This is 10 MB/s. A large write also starts a rewrite of the AOF, which shares the disk. */
+constexpr uint64_t BYTES_PER_MS = 10000;
 constexpr uint64_t ALLOWED_MAX_MS = 30000;
 
 int64_t disk_pace_allowed_ms(uint64_t bytes)

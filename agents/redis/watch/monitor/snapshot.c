@@ -174,7 +174,8 @@ static struct info_snapshot make_snapshot(const struct snapshots *snapshots,
         .saving = is_save_incomplete(info),
         .rewrite = rewrite_state(snapshots, info),
         .syncs_every_write = snapshots->syncs_every_write,
-        .should_sync = aof_settings_are_durable(&watch->server),
+        .should_sync = aof_settings_are_durable(&watch->server) &&
+                       (watch->local.syncs_aof || !snapshots->takes_single_sections),
         .is_backlog_full = info->has_backlog && info->backlog_length >= info->backlog_size,
         .saved_s = (uint64_t)info->rdb_saved_s,
         .aof_size = (uint64_t)info->aof_size,
@@ -192,6 +193,8 @@ static struct info_snapshot make_snapshot(const struct snapshots *snapshots,
         .files = stored->files,
         .watermark = stored->watermark,
         .has_loaded_watermark = stored->has_loaded_watermark,
+        .may_lack_tail = stored->follows_boot && !watch->local.syncs_aof,
+        .has_retracted = stored->has_retracted,
         .from_aof = stored->is_recorded ? stored->from_aof : info->aof_enabled,
         .changes = info->changes,
     };
@@ -297,7 +300,11 @@ static bool syncs_every_write(const struct watch *watch, const struct strlist *r
 
     if (!local->awaits_aof && !str_eq(redis_field(reply, "appendonly"), "yes"))
         return false;
-    return local->syncs_aof || (aof_gate_can_sync(&watch->server) && !local->has_older_gate);
+    /* A rewrite of Redis 6, which has no such directory, replaces a synced file by an unsynced one.
+     */
+    if (local->has_older_gate || !redis_field(reply, "appenddirname"))
+        return local->syncs_aof;
+    return local->syncs_aof || aof_gate_can_sync(&watch->server);
 }
 
 static void on_aof_reply(void *data, const struct redis_reply *reply)

@@ -145,6 +145,8 @@ struct info_snapshot {
     /* The node's watermark before this process started, and whether it has loaded that extent */
     struct quorum_position watermark;
     bool has_loaded_watermark;
+    bool may_lack_tail; /* A power failure may have cost the AOF what no gate had synced */
+    bool has_retracted; /* That watermark has replaced one that the AOF did not reach */
     enum protocol_files files;
     enum protocol_rewrite rewrite;
     bool eligible;         /* Nothing on this node prevents a promotion */
@@ -202,7 +204,7 @@ struct protocol_gate {
     bool is_stalled; /* Writes have not been confirmed in time */
     /* How long its present sync has taken, and how much longer that is than its size explains */
     uint64_t syncing_ms, overdue_ms;
-    uint64_t ended;   /* It releases nothing more in the epochs up to this one */
+    uint64_t ended; /* It releases nothing more in the epochs up to this one */
     /* It and its predecessors have released nothing beyond this in that epoch; zero if unknown. */
     struct quorum_position released;
     uint64_t watermark_epoch; /* The epoch of the last watermark that it has synced, or 0 */

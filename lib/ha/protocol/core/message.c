@@ -242,6 +242,9 @@ static void walk_state(struct cursor *c, struct redis_message *message)
     if (has_ended(c))
         return;
     FLAG(c, state->is_at_work);
+    FLAG(c, state->vote.may_lack_tail);
+    FLAG(c, state->vote.has_retracted);
+    FLAG(c, state->newest.trusts_retraction);
 }
 
 static void walk_message(struct cursor *c, struct redis_message *message)

@@ -89,6 +89,8 @@ struct redis_timeline {
     uint64_t given_up; /* Without a proof, the latest epoch that other servers were known to have */
     bool is_durable;   /* Its writes are acknowledged only when they are on disk */
     enum redis_proof proof;
+    /* The proof holds only if a retracted watermark has really confirmed nothing. */
+    bool trusts_retraction;
     uint32_t from; /* Node ID of the previous primary, or 0 */
     /* The latest one so far. Later epochs inherit it, because only the newest is announced. */
     struct redis_resumption resumption;
@@ -131,6 +133,8 @@ struct redis_vote {
     bool lacks_fsync;   /* It is known not to sync every write to disk */
     bool is_on_disk;    /* Its AOF has all of its data, and is synced with every write */
     bool has_watermark; /* Its gate has synced one in the newest epoch */
+    bool may_lack_tail; /* See struct info_snapshot */
+    bool has_retracted; /* Its start has retracted one, and it has not replicated since */
 };
 
 enum route_state {

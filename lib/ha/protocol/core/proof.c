@@ -9,6 +9,9 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+/* After a retraction, a server whose node is online is awaited this long. */
+constexpr int RETRACTED_WAIT_MS = 10000;
+
 static bool needs_proof(const struct protocol *p)
 {
     return p->config.synchronous && newest_servers(p)->count;
@@ -96,6 +99,12 @@ static const struct protocol_member *find_provable(const struct protocol *p,
     return best;
 }
 
+/* A disk that has lost its last synced writes looks the same, and another server may have those. */
+static bool has_retraction(const struct protocol *p)
+{
+    return find_member(p, m, m->fresh && m->last.vote.has_retracted);
+}
+
 /*
  * Returns true if the server of `m` is about to report its data. Pacemaker starts all servers at
  * once, so one that is not there after a few seconds is not waited for.
@@ -106,7 +115,8 @@ static bool is_starting(const struct protocol *p, const struct protocol_member *
         return m->last.server == MEMBER_SERVER_LOADING;
     if (!m->in_ring || !quorum_includes(newest_servers(p), m->id))
         return false;
-    return !has_elapsed(p, p->election.since_ms, PROTOCOL_PROMOTE_WAIT_MS);
+    return !has_elapsed(p, p->election.since_ms,
+                        has_retraction(p) ? RETRACTED_WAIT_MS : PROTOCOL_PROMOTE_WAIT_MS);
 }
 
 /* Pacemaker counts it as a failure if a promotion that it has requested does not happen. */
@@ -384,6 +394,21 @@ static bool has_uncertain_data(const struct protocol *p, const struct protocol_m
 }
 
 /*
+ * Returns true if the winner may have a write that a client was told of, and the crashed primary's
+ * AOF may not. That is one that WAIT has confirmed to a client that bypassed the gate, or any if
+ * the retraction was due to a damaged disk.
+ */
+static bool may_lack_confirmed_writes(const struct protocol_member *last,
+                                      const struct protocol_member *winner)
+{
+    const struct redis_vote *vote = &last->last.vote;
+
+    if (winner->last.offset <= last->last.offset)
+        return false;
+    return vote->has_retracted || (vote->may_lack_tail && winner->last.live);
+}
+
+/*
  * Returns a server other than the winner that has all acknowledged writes of a crashed durable
  * primary, or NULL. That is the primary itself, or else the one that would have won without it.
  */
@@ -397,7 +422,7 @@ static const struct protocol_member *find_runner_up(const struct protocol *p,
     if (!last || !has_recovered_from_aof(p, last))
         return nullptr;
     if (last != &p->member[winner])
-        return last;
+        return may_lack_confirmed_writes(last, &p->member[winner]) ? nullptr : last;
     if (find_member(p, m, m != last && has_uncertain_data(p, m)))
         return nullptr;
     input = *all;
@@ -560,6 +585,8 @@ void protocol_configure_epoch(const struct protocol *p, struct redis_timeline *t
         if (!parent)
             abort();
         timeline->servers = parent->servers;
+        timeline->trusts_retraction =
+            has_retraction(p) && !protocol_is_primary(p) && protocol_find_straggler(p, is_sealed);
         if (p->claim.change && protocol_is_primary(p) && timeline->parent == p->claim.change_after)
             quorum_toggle(&timeline->servers, p->claim.change);
     } else {

@@ -265,6 +265,8 @@ void protocol_describe_vote(const struct protocol *p, struct redis_vote *vote)
     if (!newest_servers(p)->count)
         return;
     vote->had_data = p->server.had_data;
+    vote->may_lack_tail = snapshot->may_lack_tail && !p->server.live;
+    vote->has_retracted = snapshot->has_retracted && !p->server.live;
     vote->is_valid = p->file.on_disk.vote.is_valid;
     vote->accepted = p->record.vote.accepted;
     vote->is_open = is_open(p);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * One command can keep a server from confirming anything for many seconds: it must be received,
- * executed and synced. Each node reports whether it sees such work go on, and the primary's gate then
- * holds its replies instead of closing the clients.
+ * executed and synced. Each node reports whether it sees such work go on, and the primary's gate
+ * then holds its replies instead of closing the clients.
  */
 #include "lib/ha/protocol/policy/policy.h"
 

@@ -17,6 +17,7 @@
 #include <fcntl.h>
 #include <libgen.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/param.h>
 #include <sys/stat.h>
@@ -50,16 +51,17 @@ struct watermark aof_check_current_watermark(const char *state_dir,
 
 /* ---- Reading ---- */
 
-/* Maps the last file. Returns 0 or -errno, which is -ENOENT if any file is missing. */
-static int last_file_open(const char *manifest, struct last_file *last)
+/* Maps the last file of `mark`. Returns 0 or -errno, which is -ENOENT if any file is missing. */
+static int marked_file_open(const char *manifest, const struct watermark *mark,
+                            struct last_file *last)
 {
     const struct strlist *paths = &last->files.manifest.paths;
-    int rc = aof_files_open(manifest, &last->files);
+    int rc = aof_files_open_marked(manifest, mark, &last->files);
     void *bytes;
 
     if (rc)
         return rc;
-    last->path = paths->item[paths->count - 1];
+    last->path = paths->item[last->files.count - 1];
     if (!last->files.last_size)
         return 0;
     bytes = mmap(nullptr, last->files.last_size, PROT_READ, MAP_PRIVATE, last->files.last_fd, 0);
@@ -68,6 +70,11 @@ static int last_file_open(const char *manifest, struct last_file *last)
     last->bytes = bytes;
     last->size = last->files.last_size;
     return 0;
+}
+
+static int last_file_open(const char *manifest, struct last_file *last)
+{
+    return marked_file_open(manifest, &(struct watermark){}, last);
 }
 
 static void last_file_close(struct last_file *last)
@@ -86,6 +93,18 @@ static bool reaches(const struct last_file *last, uint64_t extent, size_t *known
         return false;
     *known = extent - MIN(extent, last->files.last_start);
     return true;
+}
+
+/* The pages of an interrupted sync reach the disk in any order, so all between the two are read. */
+static bool ends_between(const struct last_file *last, uint64_t lower, uint64_t upper)
+{
+    size_t from, to;
+
+    if (!reaches(last, lower, &from))
+        return false;
+    if (!reaches(last, upper, &to))
+        return true;
+    return from < to && aof_complete_length(last->bytes + from, to - from) < to - from;
 }
 
 /* ---- Repairs ---- */
@@ -118,9 +137,75 @@ static int cut_tail(const struct last_file *last, size_t length, const char *dir
         return rc;
     if (truncate(last->path, (off_t)length) < 0)
         return -errno;
-    log_warning("%s ended in %zu unreadable bytes, which were moved to %s", last->path,
+    log_warning("%s ended in %zu unusable bytes, which were moved to %s", last->path,
                 last->size - length, path);
     return 0;
+}
+
+/*
+ * A rewrite begins a new file before the old one is synced. Redis loads nothing if that one is
+ * torn, and would not notice if it lacked whole commands. Returns 0 or -errno.
+ */
+static int cut_after_marked_file(const char *path, const struct last_file *marked,
+                                 const struct watermark *mark, const char *directory)
+{
+    size_t count = marked->files.manifest.paths.count, length;
+    struct watermark later = *mark;
+
+    if (count == marked->files.count)
+        return 0;
+    for (later.aof_files = count; later.aof_files > marked->files.count; later.aof_files--) {
+        cleanup_last_file struct last_file file = {.files = AOF_FILES_CLOSED};
+        int rc = marked_file_open(path, &later, &file);
+
+        if (!rc && file.size)
+            rc = cut_tail(&file, 0, directory);
+        if (rc)
+            return rc;
+    }
+    if (!reaches(marked, mark->aof_size, &length) || length == marked->size)
+        return 0;
+    length += aof_complete_length(marked->bytes + length, marked->size - length);
+    return length < marked->size ? cut_tail(marked, length, directory) : 0;
+}
+
+/* Replaces *mark by the one before it if it has overtaken the AOF. Returns 0 or -errno. */
+static int retract_if_ahead(int fd, const struct last_file *marked, struct watermark *mark)
+{
+    struct watermark previous = watermark_read_previous(fd, mark);
+
+    if (!mark->is_tentative || previous.epoch != mark->epoch || previous.aof_base != mark->aof_base)
+        return 0;
+    if (!ends_between(marked, previous.aof_size, mark->aof_size))
+        return 0;
+    log_notice("retracting the last watermark, which has reached the disk before the AOF");
+    previous.sequence = mark->sequence;
+    previous.is_tentative = false;
+    previous.is_retraction = true;
+    *mark = previous;
+    return watermark_write(fd, mark);
+}
+
+void aof_check_after_boot(const struct redis_server *server, const struct strlist *settings)
+{
+    cleanup_close int fd = watermark_open(server->context->state_dir, false);
+
+    if (fd < 0 || flock(fd, LOCK_EX | LOCK_NB) < 0)
+        return;
+
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+    cleanup_free char *path = redis_stored_manifest(settings);
+    cleanup_last_file struct last_file marked = {.files = AOF_FILES_CLOSED};
+    struct watermark mark = watermark_read(fd);
+    int rc;
+
+    if (marked_file_open(path, &mark, &marked) || marked.files.manifest.base != mark.aof_base)
+        return;
+    rc = retract_if_ahead(fd, &marked, &mark);
+    if (!rc)
+        rc = cut_after_marked_file(path, &marked, &mark, strlist_lookup(settings, "dir"));
+    if (rc)
+        log_warning("cannot repair the AOF or its watermark: %s", strerror(-rc));
 }
 
 /* The file that was set aside is a hard link, so the server gets a copy of its readable part. */

@@ -27,6 +27,13 @@ struct watermark aof_check_current_watermark(const char *state_dir,
                                              const struct redis_stored *stored);
 
 /*
+ * Undoes what a power failure has left of syncs that were in progress. A tentative watermark is
+ * retracted if the AOF has only the extent of the one before. What the server has written to files
+ * that the watermark does not know is saved and removed. Nothing happens while a gate runs.
+ */
+void aof_check_after_boot(const struct redis_server *server, const struct strlist *settings);
+
+/*
  * Returns true if the AOF has the extent of `mark`. Otherwise its files are set aside, and whatever
  * can be loaded of them stays. `was_damaged` says that an earlier start has not loaded that extent,
  * so that a rewrite since then does not have it either. With `has_final_rdb`, the RDB file has all

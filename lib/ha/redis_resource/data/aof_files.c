@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 
 #define OPEN_FLAGS (O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)
@@ -43,7 +44,7 @@ static int examine(int directory, const char *path, struct statx *status)
     return S_ISREG(status->stx_mode) ? 0 : -ENOENT;
 }
 
-int aof_files_open(const char *path, struct aof_files *files)
+int aof_files_open_marked(const char *path, const struct watermark *mark, struct aof_files *files)
 {
     const struct strlist *paths = &files->manifest.paths;
     struct statx status;
@@ -53,7 +54,10 @@ int aof_files_open(const char *path, struct aof_files *files)
     rc = list_files(path, &files->manifest);
     if (rc)
         return rc;
-    for (size_t i = 0; i + 1 < paths->count; i++) {
+    files->count = paths->count;
+    if (mark->aof_files && mark->aof_base == files->manifest.base)
+        files->count = MIN(files->count, mark->aof_files);
+    for (size_t i = 0; i + 1 < files->count; i++) {
         rc = examine(AT_FDCWD, paths->item[i], &status);
         if (rc)
             return rc;
@@ -61,13 +65,18 @@ int aof_files_open(const char *path, struct aof_files *files)
             files->base_size = status.stx_size;
         files->last_start += status.stx_size;
     }
-    files->last_fd = open(paths->item[paths->count - 1], OPEN_FLAGS);
+    files->last_fd = open(paths->item[files->count - 1], OPEN_FLAGS);
     rc = files->last_fd < 0 ? -errno : examine(files->last_fd, "", &status);
     if (rc)
         return rc;
     files->last_size = status.stx_size;
     files->last_inode = status.stx_ino;
     return 0;
+}
+
+int aof_files_open(const char *path, struct aof_files *files)
+{
+    return aof_files_open_marked(path, &(struct watermark){}, files);
 }
 
 void aof_files_close(struct aof_files *files)

@@ -17,6 +17,7 @@
 
 struct aof_files {
     struct aof_manifest manifest;
+    size_t count;        /* The files of the manifest that the other fields describe. */
     uint64_t base_size;  /* The bytes of the base file. */
     uint64_t last_start; /* Those of all files before the last. */
     uint64_t last_size, last_inode;
@@ -30,6 +31,9 @@ struct aof_files {
  * kept even then, and the caller closes *files in any case.
  */
 [[nodiscard]] int aof_files_open(const char *path, struct aof_files *files);
+/* Likewise, but ignores the files that were added to those of `mark`. */
+[[nodiscard]] int aof_files_open_marked(const char *path, const struct watermark *mark,
+                                        struct aof_files *files);
 void aof_files_close(struct aof_files *files);
 #define cleanup_aof_files __attribute__((cleanup(aof_files_close)))
 

@@ -412,7 +412,12 @@ static void check_watermark(const struct redis_server *server, const struct strl
 
     if (!mark.epoch)
         return;
+    if (stored->follows_boot && !was_damaged) {
+        aof_check_after_boot(server, configured);
+        mark = aof_check_watermark(server);
+    }
     stored->watermark = (struct quorum_position){mark.epoch, mark.offset};
+    stored->has_retracted = mark.is_retraction;
     /* An invalid manifest stops even a server that is to load its RDB file. */
     if (should_load_aof(times, recorded, configured) ||
         redis_flag_is_set(server, REDIS_FLAG_UNLOADABLE))
@@ -481,7 +486,9 @@ enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strli
     if (rc)
         return rc;
 
+    stored.follows_boot = !redis_flag_is_set(server, REDIS_FLAG_HAS_RUN);
     check_watermark(server, &recorded, &configured, &times, &stored);
+    redis_flag_set(server, REDIS_FLAG_HAS_RUN, true);
     stored.files = classify_files(server, &recorded, &configured);
     stored.from_shutdown = claim_shutdown_file(server, &recorded, &configured, &stored);
     loads_aof = !stored.from_shutdown && should_load_aof(&times, &recorded, &configured);

@@ -159,9 +159,11 @@ static const struct field startup_fields[] = {
     FIELD("files", struct redis_stored, files, FIELD_KEYWORDS(files_names), .is_required = true),
     FIELD("from-aof", struct redis_stored, from_aof, .is_required = true),
     FIELD("from-shutdown", struct redis_stored, from_shutdown, .omits_zero = true),
+    FIELD("after-boot", struct redis_stored, follows_boot, .omits_zero = true),
     FIELD("watermark-epoch", struct redis_stored, watermark.epoch, .omits_zero = true),
     FIELD("watermark-offset", struct redis_stored, watermark.offset, .omits_zero = true),
     FIELD("watermark-loaded", struct redis_stored, has_loaded_watermark, .omits_zero = true),
+    FIELD("retracted", struct redis_stored, has_retracted, .omits_zero = true),
     FIELD("damaged", struct redis_stored, damaged, .omits_zero = true),
     {},
 };

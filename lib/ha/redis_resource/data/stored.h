@@ -45,9 +45,10 @@ struct redis_stored {
     enum protocol_files files;
     bool from_aof;      /* True if the server loads the append-only files. */
     bool from_shutdown; /* It loads an RDB file with the same data, and then enables the AOF. */
+    bool follows_boot;  /* No server has been started here since the node booted. */
     /* These are as in struct info_snapshot. */
     struct quorum_position watermark;
-    bool has_loaded_watermark;
+    bool has_loaded_watermark, has_retracted;
     uint64_t damaged; /* The number in SET_ASIDE_DAMAGED_NAME if that directory exists, or 0. */
 };
 

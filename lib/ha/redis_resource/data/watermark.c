@@ -29,6 +29,9 @@ static const struct field watermark_fields[] = {
     FIELD("offset", struct watermark, offset, .is_required = true, .max = INT64_MAX),
     FIELD("aof-base", struct watermark, aof_base, .is_required = true),
     FIELD("aof-size", struct watermark, aof_size, .is_required = true),
+    FIELD("aof-files", struct watermark, aof_files, .omits_zero = true),
+    FIELD("tentative", struct watermark, is_tentative, .omits_zero = true),
+    FIELD("retraction", struct watermark, is_retraction, .omits_zero = true),
     {},
 };
 
@@ -114,6 +117,15 @@ struct watermark watermark_read(int fd)
             return unreadable;
     }
     return slot[slot[1].sequence > slot[0].sequence];
+}
+
+struct watermark watermark_read_previous(int fd, const struct watermark *last)
+{
+    struct watermark previous = {};
+
+    if (read_slot(fd, last->sequence - 1, &previous) || previous.sequence + 1 != last->sequence)
+        return (struct watermark){};
+    return previous;
 }
 
 struct watermark watermark_load(const char *state_dir)

@@ -6,6 +6,9 @@
  *     No write beyond this position was acknowledged with my help.
  *     My AOF has this position, if it still has this extent.
  *
+ * A tentative watermark is synced at the same time as the AOF. If it reaches the disk alone, it has
+ * confirmed nothing, and the next start retracts it.
+ *
  * Root creates the file, and the gate writes it through a descriptor. It contains only numbers.
  */
 #ifndef RHA_LIB_HA_REDIS_RESOURCE_DATA_WATERMARK_H
@@ -23,6 +26,10 @@ struct watermark {
     uint64_t epoch, offset;
     uint64_t aof_base; /* The sequence number of the AOF's base file, or 0 if it is unknown. */
     uint64_t aof_size; /* The bytes of all its files, up to the end of a command. */
+    /* The number of those files, unless the server syncs each before it begins the next. */
+    uint64_t aof_files;
+    bool is_tentative;
+    bool is_retraction; /* It has replaced a tentative one, and repeats the one before that. */
     /* The file is damaged or from a later release, so what the node has confirmed is unknown. */
     bool is_unreadable;
 };
@@ -40,9 +47,12 @@ void watermark_keep_unreadable(const char *state_dir);
 struct watermark watermark_read(int fd);
 struct watermark watermark_load(const char *state_dir);
 
+/* Returns the one that directly precedes `last`, or all zeros if the file no longer has it. */
+struct watermark watermark_read_previous(int fd, const struct watermark *last);
+
 /*
- * Writes and syncs a watermark, whose `sequence` must follow that of the last. Returns 0, -ESTALE
- * if the file has been deleted, or another -errno.
+ * Writes and syncs a watermark, whose `sequence` must follow that of the last, or equal it in a
+ * retraction. Returns 0, -ESTALE if the file has been deleted, or another -errno.
  */
 [[nodiscard]] int watermark_write(int fd, const struct watermark *mark);
 

@@ -22,6 +22,7 @@ static const struct field action_fields[] = {
     OPTIONAL("overrides", flags[REDIS_FLAG_OVERRIDES]),
     OPTIONAL("unloadable", flags[REDIS_FLAG_UNLOADABLE]),
     OPTIONAL("deposed", flags[REDIS_FLAG_DEPOSED]),
+    OPTIONAL("has-run", flags[REDIS_FLAG_HAS_RUN]),
     OPTIONAL("load-errors", incomplete_run),
     TIMER("link-down", REDIS_CONDITION_LINK_DOWN),
     TIMER("unresponsive", REDIS_CONDITION_UNRESPONSIVE),

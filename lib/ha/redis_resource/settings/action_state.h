@@ -23,6 +23,8 @@ enum redis_flag {
     REDIS_FLAG_UNLOADABLE,
     /* redis-watch has taken the role from a server that had not failed, and may have killed it. */
     REDIS_FLAG_DEPOSED,
+    /* A server has been started since the node booted, so no power failure has intervened. */
+    REDIS_FLAG_HAS_RUN,
     REDIS_FLAGS
 };
 

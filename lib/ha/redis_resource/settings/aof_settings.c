@@ -100,7 +100,7 @@ const struct aof_setting aof_settings[] = {
     {"io-threads-do-reads", .treatment = AOF_HARMLESS},
     {"lookahead", .treatment = AOF_HARMLESS},
 
-    /* What a server cannot write to its AOF stays in its buffer, and gets no watermark. */
+    /* A durable server that cannot write its AOF exits or is killed, whatever these are. */
     {"replica-ignore-disk-write-errors", .treatment = AOF_HARMLESS},
     {"stop-writes-on-bgsave-error", .treatment = AOF_HARMLESS},
     /* A server that ignores a rejected write still counts it, and redis-watch reads that count. */
