@@ -730,6 +730,9 @@ static void report_reason(const char *name, char *reason)
       enable_gates(); n2->redis.gate.state = GATE_STALLED; fail_two_probes()) \
     X(reply_held_long, DOWN, "synchronous-stalled", \
       enable_gates(); n2->redis.gate.oldest_held_us = 2500000) \
+    X(reply_held_by_disk, DOWN, "synchronous-stalled slow_disks=n3", \
+      enable_gates(); n2->redis.gate.oldest_held_us = 2500000; n1->redis.gate.syncing_ms = 20; \
+      n3->redis.gate.syncing_ms = 2400) \
     X(reply_held_by_script, DOWN, "writes-rejected", \
       enable_gates(); n2->redis.gate.oldest_held_us = 6000000; facts.write = WRITE_REJECTED) \
     X(primary_gate_failed, DOWN, "gate-failed node=n2", \

@@ -695,6 +695,22 @@ static void synchronous_mode_is_shown_as_on_only_if_it_is(void **unused)
     assert_null(strstr(render(print_one_resource_metrics), "\nredis_ha_gate"));
 }
 
+static void the_time_of_a_sync_is_shown_only_where_one_was_timed(void **unused)
+{
+    evaluate(synchronous_on);
+    assert_null(strstr(render(print_status), "A sync"));
+    n1->redis.gate.syncs = 4;
+    n1->redis.gate.synced_us = 10000;
+    n1->redis.gate.recent_sync_us = 2140;
+    assert_contains(render(print_status), "A sync to disk takes 2.1 ms on n1.");
+    assert_contains(render(print_view_json), "\"sync_microseconds\": 2140}, {\"name\": \"n2\"");
+    assert_contains(render(print_view_json), "\"sync_microseconds\": null}, {\"name\": \"n3\"");
+    assert_contains(render(print_one_resource_metrics),
+                    "redis_ha_disk_sync_seconds_total{resource=\"redis\",node=\"n1\"} 0.01\n#");
+    assert_contains(render(print_one_resource_metrics),
+                    "redis_ha_disk_syncs_total{resource=\"redis\",node=\"n1\"} 4\n#");
+}
+
 /* Prometheus's text format has no escape for a control character, and no null. */
 static void the_metrics_of_each_scenario_can_be_parsed(void **unused)
 {
@@ -755,6 +771,7 @@ int main(void)
         cmocka_unit_test(only_known_programs_of_this_redis_have_a_sample),
         cmocka_unit_test(metrics_keep_their_names),
         cmocka_unit_test(synchronous_mode_is_shown_as_on_only_if_it_is),
+        cmocka_unit_test(the_time_of_a_sync_is_shown_only_where_one_was_timed),
         cmocka_unit_test(the_metrics_of_each_scenario_can_be_parsed),
         cmocka_unit_test(extreme_numbers_of_a_node_do_not_overflow),
     };

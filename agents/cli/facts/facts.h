@@ -348,6 +348,8 @@ bool facts_is_reporting(const struct facts_node *node);
 const struct gate_status *facts_gate(const struct facts_node *node);
 /* Returns the status of the primary's gate if its figures are valid, and otherwise NULL. */
 const struct gate_status *facts_active_gate(const struct facts *facts);
+/* Returns the status of a node's gate if that has timed a sync of the AOF, and otherwise NULL. */
+const struct gate_status *facts_syncing_gate(const struct facts_node *node);
 /* Returns true if the primary's gate lacks replicas, or has held a reply for seconds. */
 bool facts_gate_is_waiting(const struct facts *facts);
 /* Returns true if Pacemaker shows that no HAProxy could send clients to the gate. */

@@ -41,6 +41,13 @@ const struct gate_status *facts_active_gate(const struct facts *facts)
     return gate && (gate->state == GATE_OPEN || gate->state == GATE_STALLED) ? gate : nullptr;
 }
 
+const struct gate_status *facts_syncing_gate(const struct facts_node *node)
+{
+    const struct gate_status *gate = facts_gate(node);
+
+    return gate && gate->syncs ? gate : nullptr;
+}
+
 bool facts_gate_is_waiting(const struct facts *facts)
 {
     const struct gate_status *gate = facts_active_gate(facts);

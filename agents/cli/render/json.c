@@ -81,6 +81,7 @@ void print_json(FILE *out, json_t *document)
 
 static json_t *server_to_json(const struct facts *facts, const struct facts_node *node)
 {
+    const struct gate_status *gate = facts_syncing_gate(node);
     json_t *object = json_object();
 
     object_add_text(object, "name", node->name);
@@ -91,6 +92,7 @@ static json_t *server_to_json(const struct facts *facts, const struct facts_node
     object_add_number(object, "behind_seconds", facts_lag_s(facts, node));
     object_add_number(object, "differences", facts_count_differences(node));
     INFO_VALUES(ADD_NUMBER, ADD_TEXT)
+    object_add_number(object, "sync_microseconds", gate ? (int64_t)gate->recent_sync_us : -1);
     return object;
 }
 

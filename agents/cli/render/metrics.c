@@ -242,6 +242,20 @@ static double differences(const struct facts *facts, const struct facts_node *no
     return if_known(count >= 0, (double)count);
 }
 
+static double disk_syncs(const struct facts *facts, const struct facts_node *node)
+{
+    const struct gate_status *gate = facts_syncing_gate(node);
+
+    return gate ? (double)gate->syncs : NAN;
+}
+
+static double disk_sync_s(const struct facts *facts, const struct facts_node *node)
+{
+    const struct gate_status *gate = facts_syncing_gate(node);
+
+    return gate ? (double)gate->synced_us / 1e6 : NAN;
+}
+
 /* A policy that may evict any key keeps the dataset at maxmemory without rejecting a write. */
 static double memory_usage(const struct facts *facts, const struct facts_node *node)
 {
@@ -385,6 +399,10 @@ static const struct metric {
      .is_counter = true, .of_gate = held_s},
     {"redis_ha_gate_unanswered_total", "Connections that were closed while a reply was held.",
      .is_counter = true, .of_gate = unanswered},
+    {"redis_ha_disk_syncs_total", "Batches of writes that this node's gate has put on disk.",
+     .is_counter = true, .of_node = disk_syncs},
+    {"redis_ha_disk_sync_seconds_total", "Total time that those syncs have taken.",
+     .is_counter = true, .of_node = disk_sync_s},
     {"redis_ha_primary", "Whether this node is the primary.", .of_node = is_primary},
     {"redis_ha_replica_linked", "Whether this replica is connected to the primary.",
      .of_node = is_linked},

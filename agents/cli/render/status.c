@@ -359,6 +359,21 @@ static void add_synchronous_mode(const struct facts *facts, struct strlist *line
                     xstrdup("Synchronous mode is configured, but this node cannot verify it."));
 }
 
+static void add_sync_times(const struct facts *facts, struct strlist *lines)
+{
+    cleanup_strlist struct strlist times = {};
+
+    for_each_node (node, facts) {
+        const struct gate_status *gate = facts_syncing_gate(node);
+
+        if (gate)
+            strlist_add(&times,
+                        xasprintf("%.1f ms on %s", (double)gate->recent_sync_us / 1e3, node->name));
+    }
+    if (times.count)
+        strlist_add(lines, xasprintf("A sync to disk takes %s.", format_list(&times)));
+}
+
 static void print_summary(FILE *out, const struct view *view)
 {
     const struct facts *facts = view->facts;
@@ -372,6 +387,7 @@ static void print_summary(FILE *out, const struct view *view)
     else
         add_vrrp_holders(facts, &lines);
     add_synchronous_mode(facts, &lines);
+    add_sync_times(facts, &lines);
     if (last->when_s && !find_recent_failover(view->findings))
         strlist_add(&lines,
                     xasprintf("Last change: %s, %s, %s.", format_time(last->when_s, facts->now_s),

@@ -5,6 +5,10 @@
  */
 #include "agents/cli/rules/private.h"
 
+#include <sys/param.h>
+
+#define LONG_SYNC_MS 1000 /* The text of FINDING_SYNCHRONOUS_STALLED repeats this. */
+
 /* ---- The current state ---- */
 
 /* The primary and this many replicas are a majority of the servers. */
@@ -44,6 +48,13 @@ static struct finding *report_failed_gate(const struct facts_node *node, struct 
                         node->redis.gate.problem);
 }
 
+static bool has_long_sync(const struct facts *facts, const struct facts_node *node)
+{
+    const struct gate_status *gate = facts_gate(node);
+
+    return gate && MAX(gate->syncing_ms, gate->recent_sync_us / 1000) >= LONG_SYNC_MS;
+}
+
 void rule_primary_gate(const struct facts *facts, struct findings *findings)
 {
     const struct facts_node *primary = facts_active_primary(facts);
@@ -68,7 +79,8 @@ void rule_primary_gate(const struct facts *facts, struct findings *findings)
         report_missing_replicas(facts, gate->linked, gate->problem, findings);
     else if (!is_explained && facts_gate_is_waiting(facts))
         findings_add(findings, FINDING_SYNCHRONOUS_STALLED, primary->name, "host",
-                     primary->redis.host, "port", format_integer(primary->redis.port));
+                     primary->redis.host, "port", format_integer(primary->redis.port),
+                     "slow_disks", list_nodes(facts, has_long_sync));
     else if (!is_explained && gate->state != GATE_OPEN)
         findings_add(findings, FINDING_GATE_STARTING, primary->name);
 }

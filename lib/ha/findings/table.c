@@ -134,6 +134,7 @@ static const struct {
     {"rule", "if the missing rules are known", "if the missing rules are not known"},
     {"runs_script", "if it replies BUSY", "otherwise"},
     {"servers", "if clone-max is too low", "otherwise"},
+    {"slow_disks", "if a sync to disk is slow", "otherwise"},
     {"standby_failure", "if a failure has caused the standby", nullptr},
     {"successors", "if another replica can be promoted", nullptr},
     {"token", "if HAProxy runs there, but is degraded", nullptr},
