@@ -6,11 +6,11 @@ RHA_OTHER_SERVERS may name further executables, separated by colons.
 
 import os
 import re
-import resource
 import shlex
 import shutil
 import signal
 import socket
+import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, suppress
@@ -197,7 +197,8 @@ def test_a_failed_write_ends_the_server(start):
     node = start(REDIS, "--appendfsync", "everysec")
     node.call("SET", "large", "x" * 10000)
     (last,) = node.aof.glob("*.incr.*")
-    resource.prlimit(node.server.pid, resource.RLIMIT_FSIZE, (last.stat().st_size,) * 2)
+    limit = ["prlimit", f"--pid={node.server.pid}", f"--fsize={last.stat().st_size}"]
+    subprocess.run(limit, user=last.stat().st_uid, group=last.stat().st_gid, check=True)
     with suppress(OSError):
         node.call("INCR", "count")
     assert until(node.server.poll, "the server has ended") == -signal.SIGKILL

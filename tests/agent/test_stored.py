@@ -86,14 +86,20 @@ def boot(spawn, until, directory):
     return make
 
 
+def clone_environment(directory):
+    (directory / "cib.xml").write_text(CIB.format(resource="redis", address=""))
+    return dict(
+        fake_cluster_environment(directory, directory / "attributes"),
+        CIB_file=str(directory / "cib.xml"),
+        OCF_RESKEY_CRM_meta_clone="0",
+        OCF_RESKEY_CRM_meta_promoted_max="1",
+    )
+
+
 def start_redis(node, directory, until, is_synchronous):
     """Returns the agent and the password of the applications."""
     agent = node.agent("redis", down_after=LONG_DOWN_AFTER, synchronous=is_synchronous)
-    (directory / "cib.xml").write_text(CIB.format(resource="redis", address=""))
-    agent.extra = fake_cluster_environment(directory, directory / "attributes")
-    agent.extra.update(
-        CIB_file=str(directory / "cib.xml"), OCF_RESKEY_CRM_meta_clone="0", OCF_RESKEY_CRM_meta_promoted_max="1"
-    )
+    agent.extra = clone_environment(directory)
     agent.must("start")
     password = node.secret("auth")
     until(lambda: node.call("PING", password=password) == ["PONG"], "the server has loaded its data")
@@ -160,10 +166,58 @@ def test_only_a_watermark_that_has_overtaken_the_aof_is_retracted(boot, director
     aof = node.root / "var/lib/redis/appendonlydir/appendonly.aof.2.incr.aof"
     aof.write_bytes(change(aof.read_bytes()))
     add_watermark(node, fields)
+    agent, _ = start_redis(node, directory, until, True)
     for _ in range(2):
-        agent, _ = start_redis(node, directory, until, True)
+        agent.must("start")
         assert watermark_found(node) == found.split()
+        assert "after-boot=1" in (node.root / "run/redis-ha/redis/redis/startup").read_text()
         agent.must("stop")
+
+
+def begin_rewrite(node, old, new):
+    """Appends to the file that the watermark knows, and to a new one, which is returned."""
+    files = node.root / "var/lib/redis/appendonlydir"
+    for name, more in (
+        ("2.incr.aof", old),
+        ("3.incr.aof", new.replace(b"late", b"last")),
+        ("manifest", b"file appendonly.aof.3.incr.aof seq 3 type i\n"),
+    ):
+        with open(files / f"appendonly.aof.{name}", "ab") as file:
+            file.write(more)
+        shutil.chown(file.name, "redis", "redis")
+    add_watermark(node, " aof-files=2 tentative=1")
+    return files / "appendonly.aof.3.incr.aof"
+
+
+def test_a_repair_leaves_hard_links_whole(boot, directory, until):
+    node = boot("durable/n1")
+    link = node.root / "var/lib/redis/kept"
+    link.hardlink_to(begin_rewrite(node, b"", WRITES))
+    _, password = start_redis(node, directory, until, True)
+    assert node.call("EXISTS", "last", password=password) == ["0"]
+    assert link.stat().st_size == len(WRITES)
+
+
+def test_a_start_fails_until_the_repair_succeeds(boot, directory, until):
+    node = boot("durable/n1")
+    last = begin_rewrite(node, b"", WRITES)
+    last.chmod(0o400)
+    agent = node.agent("redis", down_after=LONG_DOWN_AFTER, synchronous=True)
+    agent.extra = clone_environment(directory)
+    for _ in range(2):
+        assert "cannot repair the AOF" in agent.must("start", ocf.ERR_GENERIC).log
+    last.chmod(0o600)
+    agent.must("start")
+    assert watermark_found(node) == RETRACTED.split() and last.stat().st_size == 0
+
+
+def test_a_file_that_the_agent_has_synced_needs_no_watermark(boot, directory, until):
+    node = boot("durable/n1")
+    begin_rewrite(node, WRITES, WRITES)
+    data = node.root / "var/lib/redis-ha/redis/redis/data"
+    data.write_text(re.sub("extent=.*", f"extent=2 3 {6220 + 2 * len(WRITES)}", data.read_text()))
+    _, password = start_redis(node, directory, until, True)
+    assert node.call("EXISTS", "last", password=password) == ["1"]
 
 
 @pytest.mark.parametrize(
@@ -177,16 +231,7 @@ def test_only_a_watermark_that_has_overtaken_the_aof_is_retracted(boot, director
 def test_a_power_failure_at_the_start_of_a_rewrite_loses_nothing(boot, directory, until, old, new, found):
     """The server has begun a new file, and nobody has synced the old one yet."""
     node = boot("durable/n1")
-    files = node.root / "var/lib/redis/appendonlydir"
-    for name, more in (
-        ("2.incr.aof", old),
-        ("3.incr.aof", new.replace(b"late", b"last")),
-        ("manifest", b"file appendonly.aof.3.incr.aof seq 3 type i\n"),
-    ):
-        with open(files / f"appendonly.aof.{name}", "ab") as file:
-            file.write(more)
-        shutil.chown(file.name, "redis", "redis")
-    add_watermark(node, " aof-files=2 tentative=1")
+    begin_rewrite(node, old, new)
     _, password = start_redis(node, directory, until, True)
     assert watermark_found(node) == found.split()
     assert node.call("MGET", *KEYS, password=password) == list(KEYS.values())

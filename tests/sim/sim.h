@@ -157,6 +157,7 @@ struct sim_write {
     unsigned members;               /* Mask of the servers of the epoch that acknowledged it */
     unsigned given_up;              /* Mask of the nodes that an operator has given up since */
     bool on_manual_primary;         /* An operator had promoted its server, which had no epoch */
+    bool was_retracted;             /* A disk has lost it after its sync, which went unnoticed */
     bool wait;                      /* Its client is blocked in WAIT */
     uint64_t ticket;                /* Its place in the gate's barrier */
     unsigned copies;                /* Mask of replicas that had it when they answered the gate */
@@ -222,6 +223,7 @@ struct sim_watermark {
     uint32_t extent; /* The length of the AOF in stream entries */
     bool is_damaged; /* The AOF has lost some of those */
     bool is_tentative, is_retraction;
+    bool precedes_boot;              /* The node has lost power since it wrote this one */
     struct quorum_position previous; /* A tentative one can fall back to these two */
     uint32_t previous_extent;
 };
@@ -282,7 +284,6 @@ struct sim_server {
     uint32_t
         synced_length;   /* In a durable cluster, this much of the AOF survives a power failure */
     bool has_lost_power; /* Since its last start */
-    bool follows_boot;   /* That was so at its start */
     bool replaces_aof;   /* The next AOF on disk is a new one, with a base file of this length: */
     uint32_t base_length;
     uint64_t rewrites_until; /* The end of an ordinary rewrite of the AOF */

@@ -157,7 +157,7 @@ static void store_watermark(struct sim_node *n, uint32_t extent)
     stored->position = (struct quorum_position){mark.epoch, (uint64_t)mark.offset};
     stored->extent = extent;
     stored->is_tentative = n->gate.recorder.may_overtake && extent > stored->previous_extent;
-    stored->is_retraction = false;
+    stored->is_retraction = stored->precedes_boot = false;
 }
 
 /* Starts a write if one is due, and tells the barrier what the local node confirms. */

@@ -138,9 +138,15 @@ static void check_watermark(struct sim *sim, int node)
     if (n->server.disk_stream < 0 || n->server.disk_length >= mark->extent)
         return;
     mark->is_damaged = true;
-    if (!n->server.follows_boot || n->server.disk_length < mark->previous_extent)
+    if (!n->server.has_lost_power || n->server.disk_length < mark->previous_extent)
         return;
     sim_trace(sim, node, "retracts its watermark");
+    for (uint32_t i = mark->previous_extent; i < MIN(mark->extent, n->server.synced_length); i++) {
+        uint32_t write = sim->stream[n->server.disk_stream].write[i];
+
+        if (write < sim->write_count)
+            sim->write[write].was_retracted = true;
+    }
     mark->position = mark->previous;
     mark->extent = mark->previous_extent;
     mark->is_damaged = false;
@@ -152,9 +158,8 @@ void server_start(struct sim *sim, int node)
 {
     struct sim_server *server = &sim->node[node].server;
 
-    server->follows_boot = server->has_lost_power;
-    server->has_lost_power = false;
     check_watermark(sim, node);
+    server->has_lost_power = false;
     server->up = true;
     server->hung = server->stopped = server->paused = server->script = server->live = false;
     server->epoch_pending = server->has_replid2 = server->replaces_aof = false;
@@ -244,7 +249,7 @@ void server_lose_unsynced(struct sim *sim, int node)
 {
     struct sim_server *server = &sim->node[node].server;
 
-    server->has_lost_power = true;
+    server->has_lost_power = sim->node[node].watermark.precedes_boot = true;
     if (!sim_is_durable(sim) || sim->syncs_every_write || server->disk_stream < 0)
         return;
     if (server->disk_length > server->synced_length && sim_chance(sim, 80))
@@ -540,7 +545,7 @@ void server_snapshot(const struct sim *sim, int node, struct info_snapshot *snap
     snapshot->files = server->files;
     snapshot->watermark = server->watermark.position;
     snapshot->has_loaded_watermark = server->had_files && !server->watermark.is_damaged;
-    snapshot->may_lack_tail = server->follows_boot && !sim->syncs_every_write;
+    snapshot->may_lack_tail = server->watermark.precedes_boot && !sim->syncs_every_write;
     snapshot->has_retracted = server->watermark.is_retraction;
     snapshot->has_load_errors = server->has_load_errors;
     snapshot->eligible = sim->now >= server->rejects_until && !pacemaker_awaits_fencing(sim, node);

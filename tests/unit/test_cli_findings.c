@@ -695,6 +695,14 @@ static void synchronous_mode_is_shown_as_on_only_if_it_is(void **unused)
     assert_null(strstr(render(print_one_resource_metrics), "\nredis_ha_gate"));
 }
 
+static void copies_in_memory_are_called_a_risk(void **unused)
+{
+    evaluate(primary_does_not_sync);
+    assert_contains(render(print_view_json), "can lose acknowledged writes");
+    evaluate(replica_has_other_config);
+    assert_null(strstr(render(print_view_json), "all nodes can lose acknowledged writes"));
+}
+
 static void the_time_of_a_sync_is_shown_only_where_one_was_timed(void **unused)
 {
     evaluate(synchronous_on);
@@ -771,6 +779,7 @@ int main(void)
         cmocka_unit_test(only_known_programs_of_this_redis_have_a_sample),
         cmocka_unit_test(metrics_keep_their_names),
         cmocka_unit_test(synchronous_mode_is_shown_as_on_only_if_it_is),
+        cmocka_unit_test(copies_in_memory_are_called_a_risk),
         cmocka_unit_test(the_time_of_a_sync_is_shown_only_where_one_was_timed),
         cmocka_unit_test(the_metrics_of_each_scenario_can_be_parsed),
         cmocka_unit_test(extreme_numbers_of_a_node_do_not_overflow),

@@ -79,8 +79,8 @@ void rule_primary_gate(const struct facts *facts, struct findings *findings)
         report_missing_replicas(facts, gate->linked, gate->problem, findings);
     else if (!is_explained && facts_gate_is_waiting(facts))
         findings_add(findings, FINDING_SYNCHRONOUS_STALLED, primary->name, "host",
-                     primary->redis.host, "port", format_integer(primary->redis.port),
-                     "slow_disks", list_nodes(facts, has_long_sync));
+                     primary->redis.host, "port", format_integer(primary->redis.port), "slow_disks",
+                     list_nodes(facts, has_long_sync));
     else if (!is_explained && gate->state != GATE_OPEN)
         findings_add(findings, FINDING_GATE_STARTING, primary->name);
 }

@@ -101,6 +101,11 @@ static bool are_outdated(const struct aof_files *files, const char *path)
 
 /* ---- The sync ---- */
 
+int aof_sync_as_failure(int rc)
+{
+    return rc == -ENODATA || rc == -EAGAIN ? -EIO : rc;
+}
+
 void aof_sync_kill_server(pid_t server)
 {
     if (server > 0 && kill(server, SIGKILL) == 0)
@@ -119,7 +124,7 @@ static int sync_file(int fd, pid_t server)
         return 0;
     aof_sync_kill_server(server);
     (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
-    return rc;
+    return aof_sync_as_failure(rc);
 }
 
 /* Returns 0 or -errno. */
@@ -129,7 +134,7 @@ static int sync_directory(const char *path)
 
     if (fd < 0)
         return -ENODATA;
-    return fsync(fd) < 0 ? -errno : 0;
+    return fsync(fd) < 0 ? aof_sync_as_failure(-errno) : 0;
 }
 
 /* Redis syncs a former last file only in the background, and before 7.0.3 no directory. */

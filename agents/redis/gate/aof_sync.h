@@ -56,6 +56,9 @@ bool aof_sync_is_due(const struct aof_sync *sync);
 [[nodiscard]] int aof_sync_finish(struct aof_sync *sync, pid_t server);
 void aof_sync_close(struct aof_sync *sync);
 
+/* Returns a disk's 0 or -errno, with -EIO in place of those that ask for another attempt. */
+int aof_sync_as_failure(int rc);
+
 /* Ends a server whose AOF has failed, as it would itself with `appendfsync always`. */
 void aof_sync_kill_server(pid_t server);
 

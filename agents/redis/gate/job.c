@@ -69,7 +69,7 @@ static int run_job(struct job *job)
         return -EBADMSG;
     /* A killed gate may have left its last watermark unsynced. The other slot must outlast that. */
     if (!job->has_synced_file && fdatasync(job->fd))
-        return -errno;
+        return aof_sync_as_failure(-errno);
     job->has_synced_file = true;
     if (is_mark_binding(job))
         previous = job->mark;
@@ -80,18 +80,21 @@ static int run_job(struct job *job)
                         job->marked_pid == job->request.server_pid;
     job->mark = mark;
     job->marked_pid = job->request.server_pid;
-    return sync_both(job);
+    return aof_sync_as_failure(sync_both(job));
 }
 
+/* An earlier gate may have been killed before it had synced the AOF, so its watermark stays. */
 static void settle_if_idle(struct job *job)
 {
     struct pollfd request = {.fd = job->socket, .events = POLLIN};
 
-    if (!job->mark.is_tentative || TEMP_FAILURE_RETRY(poll(&request, 1, PAUSE_MS)) != 0)
+    if (!job->mark.is_tentative || !job->marked_pid || aof_sync_is_due(&job->aof))
+        return;
+    if (TEMP_FAILURE_RETRY(poll(&request, 1, PAUSE_MS)) != 0)
         return;
     job->mark.sequence++;
     job->mark.is_tentative = false;
-    job->error = watermark_write(job->fd, &job->mark);
+    job->error = aof_sync_as_failure(watermark_write(job->fd, &job->mark));
 }
 
 static void *run_jobs(void *data)

@@ -163,6 +163,13 @@ static void dispatch_corosync(struct protocol *p, const struct protocol_event *e
         dispatch_message(p, event);
 }
 
+static void dispatch_snapshot(struct protocol *p, const struct info_snapshot *snapshot)
+{
+    protocol_on_snapshot(p, snapshot);
+    protocol_track_copies(p);
+    protocol_track_work(p);
+}
+
 /* Passes on the result of an effect. */
 static void dispatch_completion(struct protocol *p, const struct protocol_event *event)
 {
@@ -194,9 +201,7 @@ static void dispatch(struct protocol *p, const struct protocol_event *event)
         p->commands.last_before_reconnect = p->commands.last;
         break;
     case PROTOCOL_EVENT_SNAPSHOT:
-        protocol_on_snapshot(p, &event->snapshot);
-        protocol_track_copies(p);
-        protocol_track_work(p);
+        dispatch_snapshot(p, &event->snapshot);
         break;
     case PROTOCOL_EVENT_CONNECTIVITY:
         protocol_on_connectivity(p, &event->connectivity);

@@ -50,9 +50,8 @@ def durable(pytestconfig):
         yield cluster
 
 
-def inject(cluster, kinds, seconds):
+def inject(cluster, primary, kinds, seconds):
     """Gives the faults to the primary, to the replica that confirms, and to the one that lags, in that order."""
-    primary = wait_counted(cluster)
     nodes = [cluster.node(name) for name in (primary, *cluster.replicas())]
     wait_for_sets(cluster, primary)
     print(f"{time.strftime('%T')} {dict(zip(nodes, kinds))} for {seconds:.1f} s", flush=True)
@@ -83,7 +82,7 @@ def test_overlapping_faults_lose_nothing(durable, tmp_path, pytestconfig, report
         kinds = draw.choices(list(FAULTS), k=draw.choice([2, 3])) if number % 5 else ["power failure"] * 3
         durable.via_vip_retrying("FLUSHALL")
         with recording(durable, path, "--pipelined"):
-            inject(durable, kinds, draw.uniform(1, 8))
+            inject(durable, wait_counted(durable), kinds, draw.uniform(1, 8))
             recover(durable, lambda: boot_fenced_nodes(durable))
         by_set = operations_by_set(path.read_text())
         assert lost_writes(by_set) == []
@@ -97,7 +96,7 @@ def test_an_aof_without_the_gate_loses_writes_in_a_power_failure(durable, tmp_pa
     path = tmp_path / "history.edn"
     turn_off(durable)
     with recording(durable, path, "--pipelined"):
-        inject(durable, ["power failure"] * 3, 1)
+        inject(durable, durable.wait_healthy(), ["power failure"] * 3, 1)
         recover(durable, lambda: boot_fenced_nodes(durable))
     missing = lost_writes(operations_by_set(path.read_text()))
     report_figure(f"appendfsync everysec has lost {len(missing)} acknowledged writes")

@@ -225,8 +225,8 @@ static bool is_incomparable(const struct protocol_member *m)
 
 /*
  * Returns true if no other server can have an acknowledged write that `m` lacks, although its
- * position may be unknown. A durable epoch's primary has synced each of those, but its AOF may have
- * no watermark, for example if Redis 6 has written it.
+ * position may be unknown. A durable epoch's primary that syncs by itself has each of those, but
+ * its AOF may have no watermark, for example if Redis 6 has written it.
  */
 static bool is_source_of_all(const struct protocol *p, const struct protocol_member *m)
 {
@@ -234,7 +234,7 @@ static bool is_source_of_all(const struct protocol *p, const struct protocol_mem
         return true;
     if (m != protocol_last_primary(p) || !protocol_newest_timeline(p)->is_durable)
         return false;
-    return !m->last.exact && m->last.vote.is_on_disk;
+    return !m->last.exact && m->last.vote.is_on_disk && !m->last.vote.may_lack_tail;
 }
 
 static bool has_confirmed_nothing_since_parent(const struct protocol *p,

@@ -127,16 +127,36 @@ static int create_file(char *template, const char *bytes, size_t length)
     return rc;
 }
 
+/* Shortens the server's file, but not its hard links, such as those that were set aside. */
+static int replace_by_copy(const struct last_file *last, size_t length)
+{
+    cleanup_free char *path = xasprintf("%s.XXXXXX", last->path);
+    cleanup_close int directory = -1;
+    int rc = create_file(path, last->bytes, length);
+
+    if (rc)
+        return rc;
+    if (rename(path, last->path) < 0)
+        return -errno;
+    directory = open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    return directory < 0 || fsync(directory) < 0 ? -errno : 0;
+}
+
 /* Saves and removes what follows the first `length` bytes. Returns 0 or -errno. */
 static int cut_tail(const struct last_file *last, size_t length, const char *directory)
 {
     cleanup_free char *path = xasprintf("%s/aof-tail-XXXXXX", directory);
     int rc = create_file(path, last->bytes + length, last->size - length);
+    struct stat status;
 
     if (rc)
         return rc;
-    if (truncate(last->path, (off_t)length) < 0)
-        return -errno;
+    if (fstat(last->files.last_fd, &status) == 0 && status.st_nlink == 1)
+        rc = truncate(last->path, (off_t)length) < 0 ? -errno : 0;
+    else
+        rc = replace_by_copy(last, length);
+    if (rc)
+        return rc;
     log_warning("%s ended in %zu unusable bytes, which were moved to %s", last->path,
                 last->size - length, path);
     return 0;
@@ -146,27 +166,40 @@ static int cut_tail(const struct last_file *last, size_t length, const char *dir
  * A rewrite begins a new file before the old one is synced. Redis loads nothing if that one is
  * torn, and would not notice if it lacked whole commands. Returns 0 or -errno.
  */
-static int cut_after_marked_file(const char *path, const struct last_file *marked,
-                                 const struct watermark *mark, const char *directory)
+static int cut_unsynced_files(const char *path, const struct watermark *synced,
+                              const char *directory)
 {
-    size_t count = marked->files.manifest.paths.count, length;
-    struct watermark later = *mark;
+    cleanup_last_file struct last_file kept = {.files = AOF_FILES_CLOSED};
+    struct watermark later = *synced;
+    int rc = marked_file_open(path, synced, &kept);
+    size_t length;
 
-    if (count == marked->files.count)
-        return 0;
-    for (later.aof_files = count; later.aof_files > marked->files.count; later.aof_files--) {
+    later.aof_files = kept.files.manifest.paths.count;
+    if (rc || later.aof_files == kept.files.count)
+        return rc;
+    for (; later.aof_files > kept.files.count; later.aof_files--) {
         cleanup_last_file struct last_file file = {.files = AOF_FILES_CLOSED};
-        int rc = marked_file_open(path, &later, &file);
 
+        rc = marked_file_open(path, &later, &file);
         if (!rc && file.size)
             rc = cut_tail(&file, 0, directory);
         if (rc)
             return rc;
     }
-    if (!reaches(marked, mark->aof_size, &length) || length == marked->size)
+    if (!reaches(&kept, synced->aof_size, &length) || length == kept.size)
         return 0;
-    length += aof_complete_length(marked->bytes + length, marked->size - length);
-    return length < marked->size ? cut_tail(marked, length, directory) : 0;
+    length += aof_complete_length(kept.bytes + length, kept.size - length);
+    return length < kept.size ? cut_tail(&kept, length, directory) : 0;
+}
+
+/* Returns how many of the manifest's files the agent has synced, which is 0 after a rewrite. */
+static uint64_t count_synced(const struct aof_manifest *manifest, const struct redis_extent *synced)
+{
+    uint64_t added = manifest->last - MIN(manifest->last, synced->last);
+
+    return synced->base == manifest->base
+               ? manifest->paths.count - MIN(manifest->paths.count, added)
+               : 0;
 }
 
 /* Replaces *mark by the one before it if it has overtaken the AOF. Returns 0 or -errno. */
@@ -180,47 +213,35 @@ static int retract_if_ahead(int fd, const struct last_file *marked, struct water
         return 0;
     log_notice("retracting the last watermark, which has reached the disk before the AOF");
     previous.sequence = mark->sequence;
+    previous.aof_files = mark->aof_files;
     previous.is_tentative = false;
     previous.is_retraction = true;
     *mark = previous;
     return watermark_write(fd, mark);
 }
 
-void aof_check_after_boot(const struct redis_server *server, const struct strlist *settings)
+int aof_check_after_boot(const struct redis_server *server, const struct strlist *settings,
+                         const struct redis_extent *synced)
 {
     cleanup_close int fd = watermark_open(server->context->state_dir, false);
 
     if (fd < 0 || flock(fd, LOCK_EX | LOCK_NB) < 0)
-        return;
+        return 0;
 
     cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
     cleanup_free char *path = redis_stored_manifest(settings);
     cleanup_last_file struct last_file marked = {.files = AOF_FILES_CLOSED};
     struct watermark mark = watermark_read(fd);
+    uint64_t kept;
     int rc;
 
     if (marked_file_open(path, &mark, &marked) || marked.files.manifest.base != mark.aof_base)
-        return;
-    rc = retract_if_ahead(fd, &marked, &mark);
-    if (!rc)
-        rc = cut_after_marked_file(path, &marked, &mark, strlist_lookup(settings, "dir"));
-    if (rc)
-        log_warning("cannot repair the AOF or its watermark: %s", strerror(-rc));
-}
-
-/* The file that was set aside is a hard link, so the server gets a copy of its readable part. */
-static int replace_by_copy(const struct last_file *last, size_t length)
-{
-    cleanup_free char *path = xasprintf("%s.XXXXXX", last->path);
-    cleanup_close int directory = -1;
-    int rc = create_file(path, last->bytes, length);
-
-    if (rc)
-        return rc;
-    if (rename(path, last->path) < 0)
-        return -errno;
-    directory = open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    return directory < 0 || fsync(directory) < 0 ? -errno : 0;
+        return 0;
+    kept = MAX(marked.files.count, count_synced(&marked.files.manifest, synced));
+    /* If the agent has synced a later file, it has synced all of this one. */
+    rc = kept == marked.files.count ? retract_if_ahead(fd, &marked, &mark) : 0;
+    mark.aof_files = kept;
+    return rc ? rc : cut_unsynced_files(path, &mark, strlist_lookup(settings, "dir"));
 }
 
 /* Sets damaged files aside, and leaves `length` bytes of the last. Returns 0 or -errno. */

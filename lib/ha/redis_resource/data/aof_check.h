@@ -10,6 +10,7 @@
 #ifndef RHA_LIB_HA_REDIS_RESOURCE_DATA_AOF_CHECK_H
 #define RHA_LIB_HA_REDIS_RESOURCE_DATA_AOF_CHECK_H
 
+#include "lib/ha/redis_resource/data/stored.h"
 #include "lib/ha/redis_resource/data/watermark.h"
 #include "lib/ha/redis_resource/settings/server.h"
 
@@ -29,9 +30,12 @@ struct watermark aof_check_current_watermark(const char *state_dir,
 /*
  * Undoes what a power failure has left of syncs that were in progress. A tentative watermark is
  * retracted if the AOF has only the extent of the one before. What the server has written to files
- * that the watermark does not know is saved and removed. Nothing happens while a gate runs.
+ * that are neither in the watermark nor in `synced` is saved and removed. Nothing happens while a
+ * gate runs. Returns 0 or -errno, and then the files may have a gap.
  */
-void aof_check_after_boot(const struct redis_server *server, const struct strlist *settings);
+[[nodiscard]] int aof_check_after_boot(const struct redis_server *server,
+                                       const struct strlist *settings,
+                                       const struct redis_extent *synced);
 
 /*
  * Returns true if the AOF has the extent of `mark`. Otherwise its files are set aside, and whatever

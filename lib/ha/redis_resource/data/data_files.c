@@ -398,6 +398,27 @@ static bool protects_files(const struct redis_server *server)
     return server->mode == REDIS_MODE_PROMOTABLE;
 }
 
+/* Without that repair, the server might load a state that never existed. */
+static enum ocf_exit repair_after_boot(const struct redis_server *server,
+                                       const struct strlist *recorded,
+                                       const struct strlist *configured)
+{
+    struct watermark mark = aof_check_watermark(server);
+    cleanup_free char *sequence = xasprintf("%" PRIu64, mark.sequence);
+    struct redis_extent synced = {};
+    int rc;
+
+    if (!mark.epoch || redis_flag_is_set(server, REDIS_FLAG_HAS_RUN) ||
+        str_eq(strlist_lookup(recorded, "damaged"), sequence))
+        return OCF_SUCCESS;
+    (void)parse_extent(recorded, &synced);
+    rc = aof_check_after_boot(server, configured, &synced);
+    if (rc)
+        return ocf_fail(OCF_ERR_GENERIC, "cannot repair the AOF in %s after the boot: %s",
+                        strlist_lookup(configured, "dir"), strerror(-rc));
+    return OCF_SUCCESS;
+}
+
 /*
  * Determines whether the server will load all that its node has confirmed. If not, that is
  * remembered until the next watermark. Files may be set aside, so *times is updated.
@@ -409,13 +430,13 @@ static void check_watermark(const struct redis_server *server, const struct strl
     struct watermark mark = aof_check_watermark(server);
     cleanup_free char *sequence = xasprintf("%" PRIu64, mark.sequence);
     bool was_damaged = str_eq(strlist_lookup(recorded, "damaged"), sequence);
+    bool is_first_start = !redis_flag_is_set(server, REDIS_FLAG_HAS_RUN);
 
+    stored->follows_boot = is_first_start || str_eq(strlist_lookup(recorded, "booted"), sequence);
+    if (stored->follows_boot && server->params->synchronous)
+        strlist_assign(configured, xasprintf("booted=%s", sequence));
     if (!mark.epoch)
         return;
-    if (stored->follows_boot && !was_damaged) {
-        aof_check_after_boot(server, configured);
-        mark = aof_check_watermark(server);
-    }
     stored->watermark = (struct quorum_position){mark.epoch, mark.offset};
     stored->has_retracted = mark.is_retraction;
     /* An invalid manifest stops even a server that is to load its RDB file. */
@@ -483,12 +504,12 @@ enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strli
         return rc;
     times = read_file_times(server, &configured);
     rc = check_data_is_present(server, &times, &recorded, &configured);
+    if (!rc)
+        rc = repair_after_boot(server, &recorded, &configured);
     if (rc)
         return rc;
 
-    stored.follows_boot = !redis_flag_is_set(server, REDIS_FLAG_HAS_RUN);
     check_watermark(server, &recorded, &configured, &times, &stored);
-    redis_flag_set(server, REDIS_FLAG_HAS_RUN, true);
     stored.files = classify_files(server, &recorded, &configured);
     stored.from_shutdown = claim_shutdown_file(server, &recorded, &configured, &stored);
     loads_aof = !stored.from_shutdown && should_load_aof(&times, &recorded, &configured);
@@ -508,7 +529,8 @@ enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strli
     redis_stored_save(server, &stored);
     copy_pair(&recorded, "extent", &configured);
     copy_pair(&recorded, "ended", &configured);
-    (void)state_file_write_pairs(server->context->state_dir, REDIS_DATA_FILE, &configured);
+    if (state_file_write_pairs(server->context->state_dir, REDIS_DATA_FILE, &configured) == 0)
+        redis_flag_set(server, REDIS_FLAG_HAS_RUN, true);
     return OCF_SUCCESS;
 }
 

@@ -26,6 +26,7 @@ static const struct data_key {
     {"extent", "^[0-9]+ [0-9]+ [0-9]+( |$)", false},
     {"ended", "^(saved|no)$", false},
     {"damaged", "^[0-9]+$", false},
+    {"booted", "^[0-9]+$", false},
 };
 
 static bool is_data(const char *text)
