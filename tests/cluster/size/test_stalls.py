@@ -2,7 +2,7 @@
 """A disk, a node or a link that hesitates gets nothing killed, fenced or banned."""
 
 import time
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from functools import partial
 
 import pytest
@@ -12,6 +12,7 @@ from cluster.helpers.heartbeats import thaw_deposed
 from cluster.helpers.load import disks_stalled, downtime, fail_counts, full_syncs, slow_fsync
 from cluster.helpers.setup_cluster import DATA
 from cluster.helpers.topologies import wait_ok
+from lab.errors import LabError
 from lab.frost import frozen
 
 pytestmark = [pytest.mark.profiles("durable"), pytest.mark.topologies("slow-disks")]
@@ -103,6 +104,19 @@ def test_a_primary_whose_disk_alone_stalls_is_replaced(cluster, observed, report
         cluster.wait_promoted_elsewhere(primary)
         keeps_writing(observed, STALL_S)
     report_figure(f"the disks of the primary stall: {downtime(observed):.2f} s")
+
+
+def test_writes_that_bypass_the_gate_do_not_hide_a_stalled_disk(cluster, observed):
+    primary = cluster.promoted()
+    with no_failure(cluster), disks_stalled(cluster, [primary]):
+
+        def has_moved():
+            with suppress(LabError):
+                cluster.redis(primary, "SET", "direct", "v" * 8192)
+            return cluster.promoted() not in (primary, None)
+
+        cluster.wait(has_moved, 20, "another server is promoted", every=0.1)
+        keeps_writing(observed, 1)
 
 
 @pytest.mark.profiles("durable", "fast")

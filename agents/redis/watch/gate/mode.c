@@ -66,6 +66,7 @@ struct gate_mode {
     /* The worker owns these while it runs. */
     struct worker *worker;
     struct gate_supervisor supervisor;
+    struct disk_pace disk_pace;
     struct gate_task task;
     struct protocol_gate_orders orders; /* Those in the task. */
 };
@@ -148,11 +149,29 @@ static bool track_outage(struct history *history, const struct gate_status *stat
     return true;
 }
 
+/*
+ * Even a small sync can wait behind what the server has written before, and its rewrite of that.
+ * What it writes meanwhile counts from the start of the sync, so that a trickle hides no hang.
+ */
+static uint64_t overdue_ms(struct gate_mode *mode, const struct gate_status *status)
+{
+    const struct gate_status *previous = &local_status(mode)->status;
+    const struct proc_id *server = &mode->watch->local.process;
+    uint64_t bytes = status->syncing_bytes;
+    int64_t now_ms = clock_ms(), due_ms;
+
+    if (status->syncing_ms && previous->syncing_ms && status->syncs == previous->syncs)
+        bytes += disk_pace_growth(&mode->disk_pace, server);
+    else if (status->syncs)
+        disk_pace_sample(&mode->disk_pace, server, now_ms);
+    due_ms = now_ms - (int64_t)status->syncing_ms + disk_pace_allowed_ms(bytes);
+    return (uint64_t)MAX(now_ms - MAX(due_ms, mode->disk_pace.due_ms), 0);
+}
+
 static void set_local_status(struct gate_mode *mode, const struct gate_status *status)
 {
     struct known_status *local = local_status(mode);
     struct redis_probe_targets *targets = &mode->watch->connectivity.targets;
-    uint64_t allowed_ms = (uint64_t)disk_pace_allowed_ms(status->syncing_bytes);
     struct protocol_event event = {
         .kind = PROTOCOL_EVENT_GATE,
         .gate = {.is_known = true,
@@ -160,7 +179,7 @@ static void set_local_status(struct gate_mode *mode, const struct gate_status *s
                  .has_failed = status->state == GATE_FAILED,
                  .is_stalled = status->state == GATE_STALLED,
                  .syncing_ms = status->syncing_ms,
-                 .overdue_ms = status->syncing_ms - MIN(status->syncing_ms, allowed_ms),
+                 .overdue_ms = overdue_ms(mode, status),
                  .ended = status->ended,
                  .watermark_epoch = status->watermark_epoch,
                  .released = {status->released_epoch, status->released_offset}},

@@ -16,6 +16,13 @@ int64_t disk_pace_allowed_ms(uint64_t bytes)
     return (int64_t)MIN(bytes / BYTES_PER_MS, ALLOWED_MAX_MS);
 }
 
+uint64_t disk_pace_growth(const struct disk_pace *pace, const struct proc_id *server)
+{
+    uint64_t written = proc_written_bytes(server);
+
+    return pace->written && written > pace->written ? written - pace->written : 0;
+}
+
 void disk_pace_sample(struct disk_pace *pace, const struct proc_id *server, int64_t now_ms)
 {
     uint64_t written = proc_written_bytes(server);

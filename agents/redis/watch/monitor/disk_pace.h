@@ -16,6 +16,9 @@ struct disk_pace {
 /* Returns the milliseconds that a slow but working disk takes for this many bytes, up to 30 s. */
 int64_t disk_pace_allowed_ms(uint64_t bytes);
 
+/* Returns the bytes that the server has written since the last sample, or 0 if that is unknown. */
+uint64_t disk_pace_growth(const struct disk_pace *pace, const struct proc_id *server);
+
 /* Updates `due_ms` by what the server has written since the last call. */
 void disk_pace_sample(struct disk_pace *pace, const struct proc_id *server, int64_t now_ms);
 
