@@ -87,6 +87,7 @@ void loss_record_promotion(struct sim *sim, int node, bool by_operator)
     promotion->epoch = sim->node[node].decision.epoch;
     promotion->is_proven =
         !by_operator && sim->node[node].watch.protocol.claim.timeline.proof == REDIS_PROOF_GIVEN;
+    promotion->trusts_retraction = sim->node[node].watch.protocol.claim.timeline.trusts_retraction;
     for (int i = 0; i < sim_servers(sim); i++) {
         const struct sim_node *n = &sim->node[i];
         const struct sim_server *server = &n->server;
@@ -212,10 +213,8 @@ static const char *find_violation(const struct sim *sim, const struct loss *loss
 {
     const struct sim_promotion *promotion = loss->promotion;
     uint64_t acknowledged_at = loss->acknowledgment->at;
-    /* WAIT says nothing about disks. Only a server's own syncs extend that to direct clients. */
-    bool is_covered = loss->mode == MODE_GATE || !sim_is_durable(sim) || sim->syncs_every_write;
 
-    if (sim->lossless && is_covered)
+    if (sim->lossless)
         return "no write is lost";
     if (follows_single_fault(sim, MAX(promotion->at, acknowledged_at)))
         return "write survives a single fault";
@@ -256,6 +255,8 @@ static const char *find_synchronous_violation(const struct sim *sim, const struc
     const struct sim_write *write = &sim->write[loss->number];
     unsigned members = (promotion->members | write->members) & ~write->given_up;
 
+    if (promotion->trusts_retraction && write->was_retracted)
+        return nullptr;
     if (promotion->is_proven)
         return PROOF_INVARIANT;
     if (loss->class == LOSS_FORCED)
