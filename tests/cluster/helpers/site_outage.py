@@ -130,15 +130,26 @@ def rejoin(cluster, node):
         node.power_on()
 
 
+def count_retractions(cluster):
+    """Counts the running servers whose start has retracted a watermark."""
+    command = ["grep", "-qs", "retracted=1", "/run/redis-ha/redis/redis/startup"]
+    return sum(node.run(command, check=False).returncode == 0 for node in cluster.lab.nodes_on())
+
+
 def assert_nothing_lost(cluster, ledger):
-    """Boots any absent node, and asserts that all servers confirm writes again and have the data."""
-    for node in set(cluster.lab.nodes) - set(cluster.lab.nodes_on()):
+    """Boots any absent node, and asserts that all servers confirm writes again and have the data.
+
+    Without the absent node, the others cannot tell a retraction from a disk that has lost its last sync.
+    """
+    absent = set(cluster.lab.nodes) - set(cluster.lab.nodes_on())
+    proven = None if absent and count_retractions(cluster) else True
+    for node in absent:
         ledger.verify()
         rejoin(cluster, node)
     wait_counted(cluster)
     ledger.verify()
     promotion = last_promotion(cluster)
-    assert (promotion["proven"], promotion["lost_bytes"]) == (True, None), promotion
+    assert (promotion["proven"], promotion["lost_bytes"]) == (proven, None), promotion
 
 
 def wait_ok(cluster):

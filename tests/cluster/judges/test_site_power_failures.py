@@ -23,6 +23,7 @@ from cluster.helpers.site_outage import (
     DiskCluster,
     assert_nothing_lost,
     boot,
+    count_retractions,
     damage,
     is_set_aside,
     power_failure,
@@ -77,7 +78,7 @@ def durable(pytestconfig):
 
 
 def run_round(cluster, ledger, draw, role, fault, load):
-    """Returns the seconds from the start of Redis on a majority to the first write."""
+    """Returns the seconds from the start of Redis on a majority to the first write, and the retractions."""
     names = dict(zip(ROLES, [cluster.promoted(), *draw.sample(cluster.replicas(), 2)]))
     victim = cluster.node(names[role])
     ledger.write(20)
@@ -93,10 +94,11 @@ def run_round(cluster, ledger, draw, role, fault, load):
         boot(cluster.lab, absent=victim.name if fault == "absent" else None)
         running = wait_majority_listens(cluster.lab, cluster.redis_port)
         ledger.write(10)
+    retractions = count_retractions(cluster)
     assert_nothing_lost(cluster, ledger)
     # The lagging replica need not have confirmed what it has lost.
     assert remains is None or role == "lagging" or is_set_aside(victim, remains)
-    return ledger.times[first] - running
+    return ledger.times[first] - running, retractions
 
 
 def test_power_failures_of_the_site_lose_nothing(durable, pytestconfig, report_figure):
@@ -107,13 +109,16 @@ def test_power_failures_of_the_site_lose_nothing(durable, pytestconfig, report_f
         if re.search(pytestconfig.getoption("--outages"), " ".join(kind))
     ]
     draw.shuffle(kinds)
+    retractions = 0
     for number, kind in zip(range(pytestconfig.getoption("--events")), itertools.cycle(kinds)):
         print(f"\n{time.strftime('%T')} round {number + 1}, {' '.join(kind)}: ", end="", flush=True)
-        delays.append(run_round(durable, ledger, draw, *kind))
+        delay, retracted = run_round(durable, ledger, draw, *kind)
+        delays.append(delay)
+        retractions += retracted
         print(f"{delays[-1]:.1f} s", end="", flush=True)
         report_figure(f"{' '.join(kind)}: first write {delays[-1]:.1f} s after Redis ran on a majority")
     wait_ok(durable)
     report_figure(
         f"{len(delays)} power failures lost none of {len(ledger.times)} acknowledged writes; the first write took"
-        f" {median(delays):.1f} s ({min(delays):.1f} to {max(delays):.1f})"
+        f" {median(delays):.1f} s ({min(delays):.1f} to {max(delays):.1f}), and {retractions} watermarks were retracted"
     )

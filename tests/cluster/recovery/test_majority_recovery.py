@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """In `durable`, any majority of intact disks resumes without an operator, and loses no acknowledged write."""
 
+import re
+
 import pytest
 
 from cluster.helpers.broken_links import dropping
@@ -76,6 +78,16 @@ def test_one_node_does_not_boot_and_a_replica_lags(cluster, ledger, absent, behi
     assert_recovers(cluster, ledger)
 
 
+def until_watermark_is_firm(cluster, node):
+    """A tentative one would be retracted if the damage is no larger than the last batch."""
+
+    def is_firm():
+        slots = re.findall(r"sequence=(\d+)(.*)", node.read("/var/lib/redis-ha/redis/redis/watermark"))
+        return "tentative" not in max(slots, key=lambda slot: int(slot[0]))[1]
+
+    cluster.wait(is_firm, 10, "the last watermark is firm")
+
+
 @pytest.mark.parametrize(
     "role, kind",
     [
@@ -93,6 +105,7 @@ def test_one_aof_is_damaged(cluster, ledger, role, kind):
     node = cluster.node(primary if role == "primary" else confirming)
     with lagging(cluster, primary, behind):
         ledger.write(WRITES)
+        until_watermark_is_firm(cluster, node)
         power_failure(cluster.lab)
     remains = damage(node, kind)
     boot(cluster.lab)
