@@ -36,6 +36,8 @@ static size_t position_of(struct redis_state_message state)
     return at;
 }
 
+constexpr int LONGEST_IN_3_1_0 = 904; /* A message of that release lacks the last fields. */
+
 static void the_longest_message_fits_and_must_be_complete(void **unused)
 {
     struct redis_message message = {.kind = REDIS_MESSAGE_STATE}, read;
@@ -57,7 +59,8 @@ static void the_longest_message_fits_and_must_be_complete(void **unused)
         encode(&message, bytes);
         assert_int_equal(redis_message_decode(bytes, i, &read), -EBADMSG);
         set_length(bytes, i);
-        assert_int_equal(redis_message_decode(bytes, length, &read), -EBADMSG);
+        assert_int_equal(redis_message_decode(bytes, length, &read),
+                         i == LONGEST_IN_3_1_0 ? LONGEST_IN_3_1_0 : -EBADMSG);
     }
 }
 
