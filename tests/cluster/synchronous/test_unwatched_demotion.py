@@ -55,6 +55,8 @@ def test_an_aof_that_still_awaits_its_first_rewrite_proves_nothing(cluster):
         rf"SET unwatched acknowledged\nWAIT 2 30000\n' | {ADMIN_CLI}"
     )
     assert replies.split()[-2:] == ["OK", "2"]
+    for name in replicas:  # No gate has been asked to sync that write.
+        cluster.node(name).run("sync /var/lib/redis/appendonlydir/*")
     demote_and_restart_daemon(cluster, primary)
     power_cycle_all(cluster, (*replicas, primary))
     assert wait_counted(cluster) in replicas
