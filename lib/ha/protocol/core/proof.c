@@ -548,6 +548,14 @@ static bool is_on_disk(const struct protocol *p, const struct protocol_member *m
     return m->last.vote.is_on_disk;
 }
 
+/* Returns true if the newest epoch has taken over from an upstream, but counts no servers. */
+static bool is_uncounted_takeover(const struct protocol *p)
+{
+    size_t count = p->record.timeline_count;
+
+    return count > 1 && p->record.timelines[count - 2].upstream && !newest_servers(p)->count;
+}
+
 /*
  * Returns true if a new epoch of the local server would be durable. After a durable one, it always
  * is, and waits for the disks if it must. Only a cluster that is being converted while it serves
@@ -562,7 +570,7 @@ bool protocol_must_be_durable(const struct protocol *p, const struct quorum_serv
 
     if (newest->is_durable || (is_first && snapshot->should_sync))
         return true;
-    if (!is_first && p->server.live)
+    if (!is_first && !is_uncounted_takeover(p) && p->server.live)
         return p->server.is_on_disk && protocol_count_servers(p, servers, is_on_disk) >= majority;
     if (!snapshot->syncs_every_write && !snapshot->should_sync)
         return false;
