@@ -11,11 +11,11 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from cluster.helpers.faults import is_being_fenced
-from cluster.helpers.findings import finding_ids
+from cluster.helpers.findings import finding_ids, wait_finding
 from cluster.helpers.labs import new_lab
 from cluster.helpers.set_history import lost, operations_by_set, recording, recover, solve, wait_for_sets
 from cluster.helpers.setup_cluster import TOKEN, ProfileCluster
-from cluster.helpers.synchronous_kit import lagging, turn_off, wait_counted
+from cluster.helpers.synchronous_kit import force_promote, lagging, turn_off, wait_counted
 
 SEED = 74
 LAG_S = 0.5
@@ -95,8 +95,11 @@ def test_an_aof_without_the_gate_loses_writes_in_a_power_failure(durable, tmp_pa
     """This control shows that the lab discards unsynced data."""
     path = tmp_path / "history.edn"
     turn_off(durable)
+    primary = durable.wait_healthy()
     with recording(durable, path, "--pipelined"):
-        inject(durable, durable.wait_healthy(), ["power failure"] * 3, 1)
+        inject(durable, primary, ["power failure"] * 3, 1)
+        wait_finding(durable, primary, "position-unknown")
+        force_promote(durable, primary)
         recover(durable, lambda: boot_fenced_nodes(durable))
     missing = lost_writes(operations_by_set(path.read_text()))
     report_figure(f"appendfsync everysec has lost {len(missing)} acknowledged writes")
