@@ -548,12 +548,16 @@ static bool is_on_disk(const struct protocol *p, const struct protocol_member *m
     return m->last.vote.is_on_disk;
 }
 
-/* Returns true if the newest epoch has taken over from an upstream, but counts no servers. */
+/* Returns true if no epoch has counted servers since the cluster took over from an upstream. */
 static bool is_uncounted_takeover(const struct protocol *p)
 {
-    size_t count = p->record.timeline_count;
+    for (size_t i = p->record.timeline_count; i > 0; i--) {
+        const struct redis_timeline *timeline = &p->record.timelines[i - 1];
 
-    return count > 1 && p->record.timelines[count - 2].upstream && !newest_servers(p)->count;
+        if (timeline->upstream || timeline->servers.count)
+            return timeline->upstream;
+    }
+    return false;
 }
 
 /*
