@@ -186,6 +186,8 @@ void agent_step(struct sim *sim, const struct sim_event *event)
         }
         /* A script blocks SHUTDOWN and SIGTERM until the agent sends SIGKILL. */
         server_end(sim, node, server_runs(sim, node) && !n->server.script, false);
+        if (n->watch.running && !n->watch.frozen && protocol_has_source(&n->watch.protocol))
+            n->server.source_until = sim->now + 5 * SECOND;
         watch_end(sim, node);
         gate_end(sim, node);
         finish_action(sim, node, true);

@@ -153,6 +153,19 @@ static void check_watermark(struct sim *sim, int node)
     mark->is_retraction = true;
 }
 
+/* The AOF is large in three of four schedules. */
+static bool skips_aof(const struct sim *sim, int node)
+{
+    const struct sim_node *n = &sim->node[node];
+    const struct sim_server *server = &n->server;
+    bool is_intact = server->length && n->watermark.position.epoch && !n->watermark.is_damaged;
+
+    if (!sim_is_durable(sim) || !is_intact || server->from_shutdown || sim->seed % 4 == 0)
+        return false;
+    return sim->now < server->source_until ||
+           (n->watch.running && !n->watch.frozen && protocol_has_source(&n->watch.protocol));
+}
+
 /* Starts a new server process from the data on disk. */
 void server_start(struct sim *sim, int node)
 {
@@ -167,7 +180,6 @@ void server_start(struct sim *sim, int node)
     server->up_since = sim->now;
     server->aof_complete_at = server->refuses_until = server->rejects_until = server->flaky_until =
         0;
-    server->emptied = false;
     set_role(sim, server, MEMBER_ROLE_REPLICA); /* It always starts as a detached replica. */
     server->link = MEMBER_LINK_DOWN;
     server->upstream = -1;
@@ -185,8 +197,12 @@ void server_start(struct sim *sim, int node)
                             sim->node[node].watermark.position.epoch &&
                             !sim->node[node].watermark.is_damaged;
     server->has_twins = false;
-    server->has_load_errors =
-        server->had_files && !server->from_shutdown && sim->now < server->rejects_aof_until;
+    server->emptied = server->has_skipped_aof = skips_aof(sim, node);
+    server->source_until = 0;
+    if (server->emptied)
+        server->length = 0;
+    server->has_load_errors = server->had_files && !server->from_shutdown && !server->emptied &&
+                              sim->now < server->rejects_aof_until;
     if (server->has_load_errors)
         server->length /= 2;
     server->rewrites_until = 0;
@@ -533,7 +549,8 @@ void server_snapshot(const struct sim *sim, int node, struct info_snapshot *snap
     snapshot->empty = server->loading || server->length == 0;
     snapshot->is_persistent = sim->persistence != SIM_NOTHING;
     snapshot->from_aof = sim->persistence == SIM_AOF && server->had_files && !server->from_shutdown;
-    snapshot->aof = sim->persistence == SIM_AOF && !server->emptied;
+    snapshot->aof = sim->persistence == SIM_AOF &&
+                    (!server->emptied || (server->has_skipped_aof && !server->live));
     for (uint32_t i = 0; snapshot->aof && i < server->length; i++)
         snapshot->aof_size += stream->write[i] != SIM_PING;
     snapshot->syncs_every_write = snapshot->should_sync = sim->persistence == SIM_AOF;
@@ -544,7 +561,9 @@ void server_snapshot(const struct sim *sim, int node, struct info_snapshot *snap
     snapshot->saved_s = server->saved_at;
     snapshot->files = server->files;
     snapshot->watermark = server->watermark.position;
-    snapshot->has_loaded_watermark = server->had_files && !server->watermark.is_damaged;
+    snapshot->has_loaded_watermark =
+        server->had_files && !server->watermark.is_damaged && !server->has_skipped_aof;
+    snapshot->has_skipped_aof = server->has_skipped_aof;
     snapshot->may_lack_tail = server->watermark.precedes_boot && !sim->syncs_every_write;
     snapshot->has_retracted = server->watermark.is_retraction;
     snapshot->has_load_errors = server->has_load_errors;

@@ -98,7 +98,7 @@ static struct redis_stored start_from(const char *sample)
 
     if (sample)
         put("data", sample);
-    assert_int_equal(redis_data_prepare(&server, &options), OCF_SUCCESS);
+    assert_int_equal(redis_data_prepare(&server, false, &options), OCF_SUCCESS);
     return redis_stored_load(&context);
 }
 

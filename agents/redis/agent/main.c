@@ -110,7 +110,9 @@ static enum ocf_exit ensure_running(const struct redis_server *server, struct re
         return redis_view_fail(server, view, "start");
 
     redis_set_promoted(server, false);
-    rc = set_aside_if_requested(server);
+    rc = redis_unhide_aof(server);
+    if (!rc)
+        rc = set_aside_if_requested(server);
     if (rc)
         return rc;
     return redis_launch_and_wait(server, server->context->deadline, view);
@@ -197,8 +199,10 @@ static enum ocf_exit redis_stop(const struct ocf_context *context, const void *p
     redis_flag_set(&server, REDIS_FLAG_RESTART, false);
     redis_set_promoted(&server, false);
     if (redis_server_is_watched(&server)) {
+        redis_remember_source(&server);
         (void)helper_terminate(context);
         (void)gate_terminate(context, context->deadline);
+        (void)redis_unhide_aof(&server);
     }
     redis_status_publish_stopped(&server);
     return OCF_SUCCESS;

@@ -21,6 +21,12 @@
  */
 enum ocf_exit redis_launch(const struct redis_server *server, struct proc_id *id);
 
+/* Brings back an AOF that the last server has skipped, or sets the exit reason. It has exited. */
+enum ocf_exit redis_unhide_aof(const struct redis_server *server);
+
+/* Asks redis-watch, before it is stopped, whether a launch that follows may skip the AOF. */
+void redis_remember_source(const struct redis_server *server);
+
 /*
  * Waits until the previous process has released the port, starts the server, and waits until it
  * responds; it may still be loading then. *view is updated. An unusable server is stopped again.

@@ -12,6 +12,7 @@
 #include "lib/ha/redis_resource/data/aof_check.h"
 #include "lib/ha/redis_resource/data/data_files.h"
 #include "lib/ha/redis_resource/data/stored.h"
+#include "lib/ha/redis_resource/messages/gate_control.h"
 #include "lib/ha/redis_resource/running/acl_check.h"
 #include "lib/ha/redis_resource/running/oom_kills.h"
 #include "lib/ha/redis_resource/settings/action_state.h"
@@ -27,8 +28,9 @@
 #include <sys/stat.h>
 
 constexpr int START_POLL_MS = 3;
-constexpr int REASON_SIZE = 128;  /* Pacemaker keeps this many bytes of an exit reason. */
-constexpr int OPEN_FILES = 10032; /* The default maxclients, plus 32 for Redis itself. */
+constexpr int SOURCE_VALID_MS = 5000; /* The start of a recovery follows its stop at once. */
+constexpr int REASON_SIZE = 128;      /* Pacemaker keeps this many bytes of an exit reason. */
+constexpr int OPEN_FILES = 10032;     /* The default maxclients, plus 32 for Redis itself. */
 
 /*
  * Returns the server's oom_score_adj, or 0 if redis.conf decides otherwise. Redis would set its own
@@ -289,6 +291,47 @@ static enum ocf_exit wait_for_response(const struct redis_server *server, const 
     return check_started(server, id, view, deadline);
 }
 
+enum ocf_exit redis_unhide_aof(const struct redis_server *server)
+{
+    int rc;
+
+    if (!redis_data_is_hidden(server))
+        return OCF_SUCCESS;
+    /* It may be about to write a watermark for the new files. */
+    rc = gate_terminate(server->context, server->context->deadline);
+    if (!rc)
+        rc = redis_data_unhide(server);
+    if (rc)
+        return ocf_fail(OCF_ERR_GENERIC, "cannot restore the AOF's manifest: %s", strerror(-rc));
+    return OCF_SUCCESS;
+}
+
+void redis_remember_source(const struct redis_server *server)
+{
+    bool has_source = redis_watch_has_source(server);
+    struct action_state state;
+    struct state_edit edit = action_state_edit(server->context, &state);
+
+    state.source_ms = has_source ? clock_ms() : 0;
+    (void)state_edit_commit(&edit);
+}
+
+/* If the source is lost after this, redis-watch has the server restarted with its files. */
+static bool has_source(const struct redis_server *server)
+{
+    struct action_state state;
+    struct state_edit edit;
+    bool is_recent;
+
+    if (!server->params->synchronous)
+        return false;
+    edit = action_state_edit(server->context, &state);
+    is_recent = state.source_ms && clock_ms() - state.source_ms < SOURCE_VALID_MS;
+    state.source_ms = 0;
+    (void)state_edit_commit(&edit);
+    return is_recent || redis_watch_has_source(server);
+}
+
 enum ocf_exit redis_launch(const struct redis_server *server, struct proc_id *id)
 {
     const char *user = server_user(server->params->user, server->binary);
@@ -300,7 +343,9 @@ enum ocf_exit redis_launch(const struct redis_server *server, struct proc_id *id
     int rc;
 
     add_base_options(server, &command);
-    outcome = redis_data_prepare(server, &command);
+    outcome = redis_unhide_aof(server);
+    if (!outcome)
+        outcome = redis_data_prepare(server, has_source(server), &command);
     if (outcome)
         return outcome;
     add_role_options(server, &command);

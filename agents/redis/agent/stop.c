@@ -8,6 +8,7 @@
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/data/aof_check.h"
 #include "lib/ha/redis_resource/data/data_files.h"
+#include "lib/ha/redis_resource/data/stored.h"
 #include <errno.h>
 #include <signal.h>
 
@@ -115,16 +116,18 @@ static bool is_durable(const struct redis_server *server, const struct redis_vie
     return has_final_position(&view->info);
 }
 
-/* Returns true if a failed full sync has left the server nothing to replace its files with. */
-static bool was_emptied(const struct redis_info *info)
+/* Returns true if a full sync has not brought the server anything to replace its files with. */
+static bool was_emptied(const struct redis_server *server, const struct redis_info *info)
 {
+    if (!info->has_backlog && redis_stored_load(server->context).skips_aof)
+        return true;
     return info->offset > 1 && !info->aof_enabled && redis_info_has_no_data(info);
 }
 
 /* Returns the argument of SHUTDOWN, or NULL if the server's own settings are to decide. */
 static const char *shutdown_mode(const struct redis_server *server, const struct redis_view *view)
 {
-    if (view->is_rescued || was_emptied(&view->info))
+    if (view->is_rescued || was_emptied(server, &view->info))
         return "NOSAVE";
     if (view->has_incomplete_aof && !view->saved_position)
         return "SAVE";
@@ -135,7 +138,7 @@ static const char *shutdown_mode(const struct redis_server *server, const struct
 
 static bool has_data_to_save(const struct redis_server *server, const struct redis_view *view)
 {
-    if (view->info.loading || was_emptied(&view->info))
+    if (view->info.loading || was_emptied(server, &view->info))
         return false;
     return view->info.aof_enabled || needs_explicit_save(server, view);
 }

@@ -295,6 +295,8 @@ static void on_request(void *data, struct request *request, const char *line)
         handle_drop(watch, request);
     else if (str_eq(line, "recovery"))
         handle_recovery(watch, request);
+    else if (str_eq(line, "source"))
+        request_reply(request, protocol_has_source(watch->protocol) ? "done present" : "done");
     else if (str_starts(line, UPSTREAM_REQUEST " "))
         handle_upstream(watch, request, line + strlen(UPSTREAM_REQUEST " "));
     else if (!handle_operator_command(watch, request, line) &&

@@ -69,6 +69,12 @@ static inline bool has_stopped_aof(const struct info_snapshot *snapshot)
     return snapshot->syncs_every_write && !snapshot->aof;
 }
 
+/* Returns true if the server was started without its files, and has received no data since. */
+static inline bool awaits_skipped_data(const struct protocol *p)
+{
+    return p->server.snapshot.has_skipped_aof && !p->server.live;
+}
+
 /* effects.c builds the list of effects. */
 struct protocol_effect *protocol_add_effect(struct protocol *p, enum protocol_effect_kind kind);
 struct protocol_effect *protocol_add_command(struct protocol *p, enum protocol_effect_kind kind,

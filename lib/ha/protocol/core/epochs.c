@@ -218,6 +218,8 @@ bool protocol_has_load_errors(const struct protocol *p)
 /* Rule 3: returns true if data that had certainly reached the disk was not loaded. */
 static bool files_are_missing(const struct protocol *p, const struct protocol_position *own)
 {
+    if (awaits_skipped_data(p) && !protocol_is_primary(p))
+        return true;
     /* What the server had at a stop that did not complete may never have reached the disk. */
     if (p->record.stored.exact && p->server.snapshot.files == PROTOCOL_FILES_UNCLEAN)
         return false;

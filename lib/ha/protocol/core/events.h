@@ -145,8 +145,9 @@ struct info_snapshot {
     /* The node's watermark before this process started, and whether it has loaded that extent */
     struct quorum_position watermark;
     bool has_loaded_watermark;
-    bool may_lack_tail; /* A power failure may have cost the AOF what no gate had synced */
-    bool has_retracted; /* That watermark has replaced one that the AOF did not reach */
+    bool has_skipped_aof; /* It was started empty, although the files have that extent */
+    bool may_lack_tail;   /* A power failure may have cost the AOF what no gate had synced */
+    bool has_retracted;   /* That watermark has replaced one that the AOF did not reach */
     enum protocol_files files;
     enum protocol_rewrite rewrite;
     bool eligible;         /* Nothing on this node prevents a promotion */

@@ -35,7 +35,7 @@ bool protocol_must_set_aside(const struct protocol *p)
 
     if (p->set_aside.epoch == resumption->epoch)
         return false;
-    if (p->server.snapshot.empty && !protocol_has_load_errors(p))
+    if (p->server.snapshot.empty && !protocol_has_load_errors(p) && !awaits_skipped_data(p))
         return false;
     return may_be_newer(&p->own, resumption);
 }
@@ -54,6 +54,8 @@ bool protocol_require_set_aside(struct protocol *p)
 
     if (!protocol_must_set_aside(p))
         return true;
+    if (awaits_skipped_data(p)) /* protocol_reconcile_reload() first gets the files back. */
+        return false;
     if (requested_ms && !has_elapsed(p, requested_ms, SET_ASIDE_RETRY_MS))
         return false;
     p->set_aside.requested_ms = p->now_ms;

@@ -150,7 +150,8 @@ void protocol_on_snapshot(struct protocol *p, const struct info_snapshot *snapsh
     if (snapshot->loading)
         return;
     update_live(p, snapshot);
-    p->server.had_data = p->server.had_data || p->server.live || !snapshot->empty;
+    p->server.had_data =
+        p->server.had_data || p->server.live || !snapshot->empty || snapshot->has_skipped_aof;
 }
 
 /*

@@ -813,6 +813,12 @@ static inline bool protocol_cannot_serve(const struct protocol *protocol)
  */
 bool protocol_may_replace_files(const struct protocol *p);
 
+/*
+ * Returns true if another node's durable primary is proven to have all acknowledged writes of the
+ * local data, so that a full sync may replace that without keeping its files.
+ */
+bool protocol_has_source(const struct protocol *p);
+
 /* Returns true if the protocol allows clients to write to the local server. */
 bool protocol_accepts_writes(const struct protocol *protocol);
 

@@ -70,7 +70,8 @@ static void fill_server(const struct protocol *p, struct redis_state_message *st
     state->yields = p->handover.yields;
     if (!state->final) /* The last message has not entered the server in an election. */
         state->other_primaries = snapshot->other_primaries;
-    state->forced = p->election.forced_ms && !has_elapsed(p, p->election.forced_ms, FORCED_MS);
+    state->forced = p->election.forced_ms && !awaits_skipped_data(p) &&
+                    !has_elapsed(p, p->election.forced_ms, FORCED_MS);
 }
 
 /* Rule 2: fills in the server's role and whether its position is final. */

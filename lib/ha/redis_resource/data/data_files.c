@@ -14,6 +14,7 @@
 #include "lib/base/log.h"
 #include "lib/ha/findings/findings.h"
 #include "lib/ha/redis_resource/data/aof_check.h"
+#include "lib/ha/redis_resource/data/aof_skip.h"
 #include "lib/ha/redis_resource/data/file_conflicts.h"
 #include "lib/ha/redis_resource/data/set_aside.h"
 #include "lib/ha/redis_resource/data/stored.h"
@@ -165,6 +166,17 @@ bool redis_data_has_incomplete_aof(const struct redis_server *server, const stru
     return rc == -ENOENT || rc == -ENODATA;
 }
 
+/* Returns true if the server's AOF has the data that a primary has sent. */
+static bool has_synced_aof(const struct redis_view *view)
+{
+    const struct redis_info *info = &view->info;
+
+    if (view->state != REDIS_REPLICA || !info->link_up || !info->aof_enabled)
+        return false;
+    return !info->aof_rewriting && !info->aof_rewrite_scheduled &&
+           str_eq(info->aof_rewrite_status, "ok");
+}
+
 void redis_data_record(const struct redis_server *server, const struct redis_view *view)
 {
     cleanup_strlist struct strlist running = {};
@@ -177,6 +189,7 @@ void redis_data_record(const struct redis_server *server, const struct redis_vie
         redis_data_configured(server, &running);
     if (!running.count || redis_data_awaits_aof(server))
         return;
+    aof_skip_release(server, &running, has_synced_aof(view));
     /* Once the server has finished loading, its files may change. */
     if (view->state != REDIS_LOADING || !strlist_lookup(&running, "ended"))
         strlist_assign(&running, xstrdup("ended=no"));
@@ -485,7 +498,31 @@ static void protect_aof(const struct redis_server *server, struct redis_stored *
     stored->has_loaded_watermark = false;
 }
 
-enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strlist *options)
+bool redis_data_is_hidden(const struct redis_server *server)
+{
+    cleanup_strlist struct strlist recorded = {};
+
+    state_file_read_pairs(server->context->state_dir, REDIS_DATA_FILE, &recorded);
+    return recorded.count && aof_skip_is_pending(server, &recorded);
+}
+
+int redis_data_unhide(const struct redis_server *server)
+{
+    cleanup_strlist struct strlist recorded = {};
+    int rc;
+
+    state_file_read_pairs(server->context->state_dir, REDIS_DATA_FILE, &recorded);
+    aof_skip_release(server, &recorded, false);
+    if (!aof_skip_is_pending(server, &recorded))
+        return 0;
+    /* The position of a clean stop would be that of other files. */
+    strlist_assign(&recorded, xstrdup("ended=no"));
+    rc = state_file_write_pairs(server->context->state_dir, REDIS_DATA_FILE, &recorded);
+    return rc ? rc : aof_skip_restore(server, &recorded);
+}
+
+enum ocf_exit redis_data_prepare(const struct redis_server *server, bool has_source,
+                                 struct strlist *options)
 {
     cleanup_strlist struct strlist recorded = {}, configured = {};
     cleanup_close int lock = redis_lock_starts(server->context);
@@ -521,6 +558,9 @@ enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strli
         strlist_append(options, "--save", "", "--" AUTO_REWRITE, "0", nullptr);
     if (protects_files(server) && (loads_aof || is_aof_enabled(&configured)))
         protect_aof(server, &stored, options);
+    if (has_source && stored.from_aof && stored.has_loaded_watermark && !needs_override)
+        stored.skips_aof = aof_skip_begin(server, &configured);
+    stored.has_loaded_watermark = stored.has_loaded_watermark && !stored.skips_aof;
     redis_flag_set(server, REDIS_FLAG_OVERRIDES, needs_override || stored.from_aof);
     keep_database_count(&recorded, &configured, options);
     set_newest(&configured, loads_aof || stored.from_shutdown);

@@ -17,9 +17,16 @@ struct redis_view;
  * Runs the checks that precede a start: no other server uses the same files, and no newer data is
  * left in a previous location. It then selects the file to load, and appends any options that this
  * requires to *options. Returns OCF_SUCCESS, or sets an exit reason that names the setting to
- * change.
+ * change. With `has_source`, a primary has all that the files have, so they need not be loaded.
  */
-enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strlist *options);
+enum ocf_exit redis_data_prepare(const struct redis_server *server, bool has_source,
+                                 struct strlist *options);
+
+/* Returns true if the last server has skipped an AOF that is still there. See aof_skip.h. */
+bool redis_data_is_hidden(const struct redis_server *server);
+
+/* Deletes or restores that AOF. Neither a server nor a gate may be running. Returns 0 or -errno. */
+[[nodiscard]] int redis_data_unhide(const struct redis_server *server);
 
 /*
  * Returns true if a server that was started from an AOF has rejected commands of it, and has not

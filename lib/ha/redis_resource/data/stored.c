@@ -159,6 +159,7 @@ static const struct field startup_fields[] = {
     FIELD("files", struct redis_stored, files, FIELD_KEYWORDS(files_names), .is_required = true),
     FIELD("from-aof", struct redis_stored, from_aof, .is_required = true),
     FIELD("from-shutdown", struct redis_stored, from_shutdown, .omits_zero = true),
+    FIELD("skips-aof", struct redis_stored, skips_aof, .omits_zero = true),
     FIELD("after-boot", struct redis_stored, follows_boot, .omits_zero = true),
     FIELD("watermark-epoch", struct redis_stored, watermark.epoch, .omits_zero = true),
     FIELD("watermark-offset", struct redis_stored, watermark.offset, .omits_zero = true),

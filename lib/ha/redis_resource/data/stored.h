@@ -45,6 +45,7 @@ struct redis_stored {
     enum protocol_files files;
     bool from_aof;      /* True if the server loads the append-only files. */
     bool from_shutdown; /* It loads an RDB file with the same data, and then enables the AOF. */
+    bool skips_aof;     /* It loads empty files in their place. See aof_skip.h. */
     bool follows_boot;  /* The node has written no watermark since it booted. */
     /* These are as in struct info_snapshot. */
     struct quorum_position watermark;

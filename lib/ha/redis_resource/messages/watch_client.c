@@ -20,6 +20,7 @@ constexpr int FORCED_MS = 5000; /* An operator is waiting for an action that was
 constexpr int ACL_CHECK_MS = 500;
 constexpr int OLD_MONITOR_MS = 5000;
 constexpr int RING_PROBE_MS = 1500;
+constexpr int SOURCE_MS = 200;
 constexpr int REPLY_MARGIN_MS = 500; /* The reply has to arrive before the action times out. */
 
 /*
@@ -114,6 +115,14 @@ bool redis_watch_is_recovery_urgent(const struct redis_server *server, struct de
 
     return !helper_request(server->context, "recovery", deadline, line) &&
            str_starts(line, "done urgent");
+}
+
+bool redis_watch_has_source(const struct redis_server *server)
+{
+    char line[REQUEST_LINE_SIZE] = "";
+
+    return !helper_request(server->context, "source", deadline_in(SOURCE_MS), line) &&
+           str_starts(line, "done present");
 }
 
 void redis_watch_ensure_running(const struct redis_server *server,

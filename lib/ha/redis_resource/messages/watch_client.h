@@ -11,6 +11,7 @@
  *   failure INTERVAL_MS               done ADVICE
  *   ring RECENT_MS                    done changing | done stable
  *   recovery                          done urgent | done
+ *   source                            done present | done
  *
  * The same socket serves `give-up NODE`, `force NODE`, `move NODE` and `runs NODE` from redis-ha,
  * and `drop`, which sentinel-feed sends after another server has been promoted.
@@ -92,6 +93,9 @@ bool redis_watch_is_ring_changing(const struct ocf_context *context, int64_t rec
  * false if redis-watch does not respond by the deadline.
  */
 bool redis_watch_is_recovery_urgent(const struct redis_server *server, struct deadline deadline);
+
+/* Returns protocol_has_source(), or false if redis-watch does not respond at once. */
+bool redis_watch_has_source(const struct redis_server *server);
 
 enum redis_watch_reply {
     REDIS_WATCH_DONE,

@@ -27,6 +27,7 @@ static const struct field action_fields[] = {
     TIMER("link-down", REDIS_CONDITION_LINK_DOWN),
     TIMER("unresponsive", REDIS_CONDITION_UNRESPONSIVE),
     TIMER("dying", REDIS_CONDITION_DYING),
+    OPTIONAL("source-ms", source_ms),
     OPTIONAL("reported-crash", reported_crash),
     OPTIONAL("pending-crash", pending_crash),
     FIELD("credentials", struct action_state, credentials, .is_verbatim = true),

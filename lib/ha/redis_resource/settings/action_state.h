@@ -42,6 +42,7 @@ struct action_state {
         char *subject;    /* NULL while the condition is false. */
         int64_t since_ms; /* On the monotonic clock. */
     } timers[REDIS_CONDITIONS];
+    int64_t source_ms;    /* When a stop last found redis_watch_has_source() true. */
     char *reported_crash; /* The pid of the last primary whose failure a monitor has reported. */
     char *pending_crash;  /* The pid of a primary whose crash is not in the fail count yet. */
     char *credentials;    /* The file_stamp() of the files that redis-watch was asked to read. */
