@@ -404,7 +404,8 @@ void check_kill(struct sim *sim, int node)
     bool is_responsive = n->watch.connected_to == server->run &&
                          n->false_silence_until + 1500 * MS < sim->now &&
                          server->responsive_since + 1500 * MS < sim->now;
-    bool has_only_files = sim_is_durable(sim) && server->emptied && !server->length;
+    bool has_only_files = (sim_is_durable(sim) && server->emptied && !server->length) ||
+                          (server->has_skipped_aof && !server->live);
 
     if (sim_is_durable(sim) && server->role == MEMBER_ROLE_PRIMARY && has_lone_stall(sim, node))
         return; /* Its gate cannot sync, and the replicas have all that it has acknowledged. */
