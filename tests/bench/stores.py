@@ -47,7 +47,7 @@ class RedisStore:
     def protocol(self, _load):
         return "resp"
 
-    def wait_idle(self, primary):
+    def wait_idle(self, primary, deadline=60):
         """Waits until no server has work left from the previous load. Returns the primary's node."""
         offset = self.cluster.offset(primary.name)
 
@@ -57,7 +57,7 @@ class RedisStore:
             is_caught_up = is_linked and int(info["master_repl_offset"]) >= offset
             return is_caught_up and all(info[field] == "0" for field in BACKGROUND_WORK)
 
-        self.lab.wait(lambda: all(map(is_idle, self.lab.nodes)), 60, "all servers are idle")
+        self.lab.wait(lambda: all(map(is_idle, self.lab.nodes)), deadline, "all servers are idle")
         return primary
 
 

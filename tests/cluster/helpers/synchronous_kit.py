@@ -6,6 +6,7 @@ import time
 from contextlib import contextmanager
 
 from cluster.helpers.findings import report
+from cluster.helpers.harness import HEALTHY_WITHIN
 
 LAG_RULE = "table ip lag {{ chain output {{ type filter hook output priority 0; ip daddr {} tcp dport {} drop; }}; }}"
 
@@ -14,7 +15,7 @@ def gates(cluster):
     return {node.name: cluster.processes(node.name, "redis-gate") for node in cluster.lab.nodes}
 
 
-def wait_counted(cluster):
+def wait_counted(cluster, deadline=90):
     """Waits until the mode is on and every running replica confirms writes. Returns the primary."""
 
     def is_complete():
@@ -23,8 +24,8 @@ def wait_counted(cluster):
             return False
         return status.get("synchronous") and status["replicas_confirming"] == len(cluster.lab.nodes_on()) - 1
 
-    cluster.wait_healthy()
-    cluster.wait(is_complete, 90, "all replicas count", every=0.3)
+    cluster.wait_healthy(max(deadline, HEALTHY_WITHIN))
+    cluster.wait(is_complete, deadline, "all replicas count", every=0.3)
     return cluster.wait_healthy()
 
 
