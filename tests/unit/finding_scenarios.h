@@ -925,6 +925,10 @@ static void report_reason(const char *name, char *reason)
     X(second_vip_stopped, DEGRADED, "endpoint-misplaced endpoint=second", \
       facts.endpoints[facts.endpoint_count++] = \
           (struct facts_endpoint){.id = "second", .is_settled = true}) \
+    X(vip_begins_to_close_clients, UNKNOWN, "endpoint-unconfirmed", \
+      add_probe("n1", 6379, ECONNRESET, NOW_S - 3); add_probe("n3", 6379, ECONNRESET, NOW_S - 3)) \
+    X(vip_keeps_closing_clients, DOWN, "endpoint-unreachable was_accepted=yes", \
+      add_probe("n1", 6379, ECONNRESET, NOW_S - 30); add_probe("n3", 6379, ECONNRESET, NOW_S - 30)) \
     X(vip_behind_firewall, DOWN, "endpoint-unreachable probe_time=01:45:40", \
       fail_two_probes(); add_probe("n2", 6379, 0, NOW_S)) \
     X(firewall_and_unrelated_problem, DOWN, "endpoint-unreachable | haproxy-degraded", \

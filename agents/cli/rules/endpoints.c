@@ -10,6 +10,8 @@
 #include <errno.h>
 #include <string.h>
 
+constexpr int HAPROXY_REPORT_S = 12; /* This allows for two monitors at the usual interval. */
+
 enum reachability {
     REACHABLE,
     UNCONFIRMED,      /* It is moving, or only one node reports it as unreachable. */
@@ -177,6 +179,18 @@ static bool may_lack_results(const struct facts *facts, const struct facts_endpo
     return false;
 }
 
+static bool is_closed_at_once(const struct failed_probes *failed)
+{
+    return failed->latest && failed->latest->error == ECONNRESET;
+}
+
+/* HAProxy closes new clients at its connection limit, which only its next monitor will report. */
+static bool has_begun_to_refuse(const struct facts *facts, const struct failed_probes *failed)
+{
+    return is_closed_at_once(failed) &&
+           facts->now_s < failed->latest->last_success_s + HAPROXY_REPORT_S;
+}
+
 static struct assessment assess(const struct facts *facts, const struct facts_endpoint *endpoint)
 {
     struct assessment result = {.endpoint = endpoint, .is_placed = is_placed(facts, endpoint)};
@@ -186,7 +200,9 @@ static struct assessment assess(const struct facts *facts, const struct facts_en
     read_probes(facts, &result);
     if (may_reach_primary && may_serve_writes(facts, &result))
         result.reachability = result.failed.count ? PARTLY_REACHABLE : REACHABLE;
-    else if (result.failed.count > 1 || result.is_unbound || find_blocked_hop(facts, endpoint))
+    else if (result.is_unbound || find_blocked_hop(facts, endpoint))
+        result.reachability = UNREACHABLE;
+    else if (result.failed.count > 1 && !has_begun_to_refuse(facts, &result.failed))
         result.reachability = UNREACHABLE;
     else if (result.is_placed)
         result.reachability =
@@ -293,9 +309,12 @@ static struct finding *explain_unreachable(const struct facts *facts,
         finding = report_haproxy_outage(facts, node, findings);
     if (finding)
         return finding;
-    if (result->is_placed)
-        return add_endpoint_finding(findings, FINDING_ENDPOINT_UNREACHABLE, endpoint);
-    return explain_placement(facts, endpoint, findings);
+    if (!result->is_placed)
+        return explain_placement(facts, endpoint, findings);
+    finding = add_endpoint_finding(findings, FINDING_ENDPOINT_UNREACHABLE, endpoint);
+    finding_set(finding, is_closed_at_once(&result->failed) ? "was_accepted" : "was_not_accepted",
+                finding_flag(true));
+    return finding;
 }
 
 static void add_probe_result(struct finding *finding, const struct facts *facts,

@@ -412,6 +412,17 @@ static enum ocf_exit launch_once(const struct redis_server *server, struct deadl
     return wait_for_response(server, &id, log_end, deadline, view);
 }
 
+/* The server's own message depends on the step that wrote first. A lack of space has its own. */
+static void blame_data_directory(const struct redis_server *server)
+{
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+    const char *dir = redis_conf_data_dir(server->conf);
+    int rc = dir_test_storage(dir);
+
+    if (rc && rc != -ENOSPC)
+        (void)ocf_fail(OCF_ERR_GENERIC, OCF_STORAGE_REASON, dir, strerror(-rc));
+}
+
 enum ocf_exit redis_launch_and_wait(const struct redis_server *server, struct deadline deadline,
                                     struct redis_view *view)
 {
@@ -419,8 +430,10 @@ enum ocf_exit redis_launch_and_wait(const struct redis_server *server, struct de
 
     if (rc && (redis_flag_is_set(server, REDIS_FLAG_UNLOADABLE) || redis_data_awaits_aof(server)))
         rc = launch_once(server, deadline, view);
-    if (rc)
+    if (rc) {
+        blame_data_directory(server);
         return rc;
+    }
     redis_set_replication_credentials(server, view, deadline);
     redis_data_end_overrides(server, view);
     return OCF_SUCCESS;

@@ -139,7 +139,8 @@ static const struct {
     {"successors", "if another replica can be promoted", nullptr},
     {"token", "if HAProxy runs there, but is degraded", nullptr},
     {"unit", "if the process has a systemd unit", nullptr},
-    {"was_accepted", "if a read port accepts connections and closes them", "otherwise"},
+    {"was_accepted", "if the port accepts connections and closes them", "otherwise"},
+    {"was_not_accepted", "if connections are not accepted", nullptr},
 };
 
 const char *finding_step_condition(const struct finding_step *step)

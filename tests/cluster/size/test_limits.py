@@ -85,7 +85,13 @@ def test_a_client_beyond_the_limit_is_refused_and_the_cluster_keeps_its_connecti
     with Crowd(
         cluster.lab.client, (cluster.address, cluster.writes_port), cluster.example.password_file, maxclients
     ) as clients:
-        wait_finding(cluster, primary, "haproxy-maxconn-reached")
+
+        def names_the_limit():
+            ids = finding_ids(cluster, primary)
+            assert "endpoint-unreachable" not in ids
+            return "haproxy-maxconn-reached" in ids
+
+        cluster.wait(names_the_limit, 60, "the status names the limit")
         with pytest.raises(ConnectionError):
             connect(cluster, answer_within=30)
         assert cluster.info(primary, "stats")["rejected_connections"] == "0"

@@ -8,6 +8,7 @@ from functools import partial
 import pytest
 
 from cluster.helpers.broken_links import fenced_nodes, keeps_writing
+from cluster.helpers.findings import wait_finding
 from cluster.helpers.heartbeats import thaw_deposed
 from cluster.helpers.load import disks_stalled, downtime, fail_counts, full_syncs, slow_fsync
 from cluster.helpers.setup_cluster import DATA
@@ -117,6 +118,18 @@ def test_writes_that_bypass_the_gate_do_not_hide_a_stalled_disk(cluster, observe
 
         cluster.wait(has_moved, 20, "another server is promoted", every=0.1)
         keeps_writing(observed, 1)
+
+
+def test_a_read_only_data_directory_is_named(cluster, observed):
+    """ext4 does this after an error."""
+    name = cluster.promoted()
+    cluster.discard_after_test()
+    cluster.node(name).run(f"mount -o remount,abort {DATA}")
+    cluster.wait_promoted_elsewhere(name)
+    keeps_writing(observed, 1)
+    assert DATA in wait_finding(cluster, cluster.promoted(), "storage-failed", on=name)["text"]
+    cluster.node(name).power_off()
+    cluster.node(name).power_on()
 
 
 @pytest.mark.profiles("durable", "fast")
