@@ -36,7 +36,7 @@ class Ledger:
         self.flush()
 
     @contextmanager
-    def _connection(self, host, **timeouts):
+    def connection(self, host, **timeouts):
         with self.cluster.lab.client.network():
             connection = Connection((host, self.cluster.redis_port), **timeouts)
         with closing(connection):
@@ -53,7 +53,7 @@ class Ledger:
 
     def _write_until(self, stop):
         while not stop.wait(PAUSE_S):
-            with suppress(OSError, Refused), self._connection(self.cluster.address) as connection:
+            with suppress(OSError, Refused), self.connection(self.cluster.address) as connection:
                 while not stop.wait(PAUSE_S):
                     if self._stock:
                         number = self._stock.pop()
@@ -107,7 +107,7 @@ class Ledger:
         """Asserts that each running server has all acknowledged writes, and the same whole ones of the others."""
         self.cluster.wait_replicated()
         for node in self.cluster.servers_on():
-            with self._connection(node.address, connect_within=30, answer_within=30) as connection:
+            with self.connection(node.address, connect_within=30, answer_within=30) as connection:
                 values = connection.call("MGET", *(key for number in self.allowed for key in keys(number)))
             found = dict(zip(self.allowed, zip(values[::2], values[1::2])))
             wrong = [number for number, pair in found.items() if pair not in self.allowed[number]]

@@ -9,7 +9,8 @@ import itertools
 import random
 import re
 import time
-from contextlib import nullcontext
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager, nullcontext, suppress
 from hashlib import sha256
 from statistics import median
 
@@ -22,6 +23,7 @@ from cluster.helpers.setup_cluster import CONF, TOKEN
 from cluster.helpers.site_outage import (
     DiskCluster,
     assert_nothing_lost,
+    at_once,
     boot,
     count_retractions,
     damage,
@@ -32,11 +34,13 @@ from cluster.helpers.site_outage import (
 )
 from cluster.helpers.synchronous_kit import lagging, wait_counted
 from cluster.helpers.users import ADMIN_AUTH, with_one_password
+from observer.resp import Refused
 
 MAXMEMORY = 32 << 20
 ROLES = ("primary", "confirming", "lagging")
 FAULTS = ("absent", "absent", "short", "block-zeroed", "zeros-appended")
-LOADS = ("plain", "flushall", "maxmemory")
+LOADS = ("plain", "flushall", "maxmemory", "busy", "rewriting")
+LARGE_VALUE = "v" * 20_000
 
 
 class AclCluster(DiskCluster):
@@ -74,7 +78,26 @@ class AclCluster(DiskCluster):
 @pytest.fixture
 def durable(pytestconfig):
     with new_lab(pytestconfig, "site", token=TOKEN, data_disks=True) as lab:
+        for node in lab.nodes:
+            node.delay_fsync(0)
         yield AclCluster(lab)
+
+
+@contextmanager
+def syncing_slowly(cluster, ledger):
+    """An AOF then takes much longer than its watermark, and one of them is nearly always being synced."""
+
+    def write_large_values():
+        with suppress(OSError, Refused), ledger.connection(cluster.address) as connection:
+            while True:  # The power failure ends this.
+                connection.call("SET", "large", LARGE_VALUE)
+
+    for node in cluster.lab.nodes:
+        node.delay_fsync(0, 1)
+    with ThreadPoolExecutor() as pool:
+        writer = pool.submit(write_large_values)
+        yield
+    writer.result()
 
 
 def run_round(cluster, ledger, draw, role, fault, load):
@@ -86,18 +109,22 @@ def run_round(cluster, ledger, draw, role, fault, load):
         with lagging(cluster, names["primary"], names["lagging"]):
             if load == "flushall":
                 ledger.flush()
-            with ledger.writing():
+            with ledger.writing(), syncing_slowly(cluster, ledger) if load in LOADS[-2:] else nullcontext():
                 ledger.wait_writes(draw.randint(10, 100))
+                if load == "rewriting":
+                    at_once(lambda name: cluster.redis(name, "BGREWRITEAOF"), cluster.names)
                 power_failure(cluster.lab)
         remains = None if fault == "absent" else damage(victim, fault)
         first = len(ledger.times)
         boot(cluster.lab, absent=victim.name if fault == "absent" else None)
+        for node in cluster.lab.nodes_on():
+            node.delay_fsync(0)
         running = wait_majority_listens(cluster.lab, cluster.redis_port)
         ledger.write(10)
     retractions = count_retractions(cluster)
     assert_nothing_lost(cluster, ledger)
-    # The lagging replica need not have confirmed what it has lost.
-    assert remains is None or role == "lagging" or is_set_aside(victim, remains)
+    # The lagging replica need not have confirmed what it has lost, and a large batch may have been retracted.
+    assert remains is None or role == "lagging" or load in LOADS[-2:] or is_set_aside(victim, remains)
     return ledger.times[first] - running, retractions
 
 
@@ -107,6 +134,7 @@ def test_power_failures_of_the_site_lose_nothing(durable, pytestconfig, report_f
         kind
         for kind in itertools.product(ROLES, FAULTS, LOADS)
         if re.search(pytestconfig.getoption("--outages"), " ".join(kind))
+        if kind[1] == "absent" or kind[2] != "rewriting"  # The new file would be too short for any damage.
     ]
     draw.shuffle(kinds)
     retractions = 0
