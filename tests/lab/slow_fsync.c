@@ -38,7 +38,7 @@ static unsigned long growth(int fd)
 static void delay(int synced)
 {
     struct statfs filesystem;
-    unsigned long delay_us, rate;
+    unsigned long delay_us, rate, grown;
     char text[32] = "", *rest;
     int fd;
 
@@ -52,8 +52,9 @@ static void delay(int synced)
     close(fd);
     delay_us = strtoul(text, &rest, 10);
     rate = strtoul(rest, nullptr, 10);
+    grown = growth(synced); /* What was synced before the rate was set must not count later. */
     if (rate)
-        delay_us += growth(synced) / rate;
+        delay_us += grown / rate;
     if (delay_us)
         (void)usleep((useconds_t)delay_us);
 }
