@@ -66,7 +66,8 @@ bool loaded[NODES];   /* The server has that data, but does not know its positio
 bool damaged[NODES];  /* The file was found to lack some of the watermark's extent. */
 byte watermark[NODES];  /* The position that its gate has last synced. */
 #define OFFER(i)      (loaded[i] && !damaged[i] -> watermark[i] : position[i])
-#define IS_SYNCED(i)  (aof[i] >= watermark[i] || !RULE(both_syncs))
+#define AWAITS_AOF(i) (IS_PRIMARY(i) -> RULE(fsync) : RULE(first_aof))
+#define IS_SYNCED(i)  (aof[i] >= watermark[i] || !RULE(both_syncs) || !AWAITS_AOF(i))
 #define HAS_WATERMARK(i, e) \
     ((watermark[i] == WRITTEN(e) && IS_SYNCED(i)) || (!RULE(record) && aof[i] == WRITTEN(e)))
 /* A watermark may overtake its AOF if it follows one of the same epoch that did not. */
@@ -237,8 +238,7 @@ inline confirm(i, e) {
 /* A gate may be late, and write a watermark for an epoch that its node has ended since. */
 inline write_watermark(i) {
     position[i] > watermark[i] && EPOCH(position[i]) == EPOCH(accepted[i]) &&
-        (aof[i] == position[i] || MAY_OVERTAKE(i) ||
-         (IS_PRIMARY(i) -> !RULE(fsync) : !RULE(first_aof))) ->
+        (aof[i] == position[i] || MAY_OVERTAKE(i) || !AWAITS_AOF(i)) ->
     watermark[i] = position[i];
     damaged[i] = false
 }
