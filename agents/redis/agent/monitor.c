@@ -487,8 +487,8 @@ static void complete_restart(const struct redis_server *server, struct redis_vie
 }
 
 /*
- * Returns true if a demotion has left the restart to the monitor. A demotion cannot restart a
- * crashed server while the old process still holds the port.
+ * Returns true if a demotion or redis-watch has left the restart to the monitor. A demotion cannot
+ * restart a crashed server while the old process still holds the port.
  */
 static bool is_restart_pending(const struct redis_server *server, const struct redis_view *view)
 {

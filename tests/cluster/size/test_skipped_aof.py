@@ -6,7 +6,7 @@ from contextlib import ExitStack
 import pytest
 
 from cluster.helpers.ledger import Ledger
-from cluster.helpers.load import VALUE_BYTES, fill
+from cluster.helpers.load import VALUE_BYTES, fail_counts, fill
 from cluster.helpers.setup_cluster import DATA
 from cluster.helpers.site_outage import assert_nothing_lost, boot, kept, power_failure, rewrite, wait_ok
 from cluster.helpers.synchronous_kit import lagging, wait_counted
@@ -77,6 +77,7 @@ def test_the_skipped_aof_is_loaded_if_no_other_has_its_writes(cluster, ledger, f
                 boot(cluster.lab, absent=primary)
         ledger.write(WRITES)
     assert cluster.promoted() == name
+    assert int(fail_counts(cluster).get((name, "redis"), 0)) <= 1  # The restart with the files is no failure.
     assert_nothing_lost(cluster, ledger)
 
 

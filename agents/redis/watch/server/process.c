@@ -13,6 +13,7 @@
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/data/data_files.h"
 #include "lib/ha/redis_resource/running/probe.h"
+#include "lib/ha/redis_resource/settings/action_state.h"
 #include "lib/ha/resource/process.h"
 #include "lib/process/child.h"
 #include "lib/process/connections.h"
@@ -166,11 +167,19 @@ void process_monitor_signal(struct process_monitor *monitor, enum protocol_effec
 {
     struct local_server *local = &monitor->watch->local;
     int signal = signal_for_effect(kind);
-    int rc = local->process.pid ? proc_signal(&local->process, signal) : -ESRCH;
+    const struct protocol *p = monitor->watch->protocol;
+    bool is_reload = signal == SIGKILL && !protocol_is_primary(p) && protocol_needs_files(p);
+    int rc;
 
+    /* A failure might be the one that bans the only server with the data. */
+    if (is_reload && local->process.pid)
+        redis_flag_set(&monitor->watch->server, REDIS_FLAG_RESTART, true);
+    rc = local->process.pid ? proc_signal(&local->process, signal) : -ESRCH;
     if (signal == SIGSTOP)
         log_error("Redis did not confirm the write pause in time; suspending it");
-    if (signal == SIGKILL && !rc)
+    if (is_reload && !rc)
+        log_notice("killed Redis, so that the next monitor restarts it with its data files");
+    else if (signal == SIGKILL && !rc)
         log_error("killed Redis to prevent it from accepting writes alongside the next primary");
     if (signal == SIGCONT)
         local->last_response_ms = clock_ms(); /* It could not respond while it was suspended. */

@@ -819,6 +819,9 @@ bool protocol_may_replace_files(const struct protocol *p);
  */
 bool protocol_has_source(const struct protocol *p);
 
+/* Returns true if the local server lacks the data of its files, and must be restarted for it. */
+bool protocol_needs_files(const struct protocol *p);
+
 /* Returns true if the protocol allows clients to write to the local server. */
 bool protocol_accepts_writes(const struct protocol *protocol);
 

@@ -28,7 +28,7 @@ bool protocol_has_source(const struct protocol *p)
     return false;
 }
 
-static bool needs_files(const struct protocol *p)
+bool protocol_needs_files(const struct protocol *p)
 {
     bool is_blocked = p->election.in_progress && p->election.rank.verdict == RANK_BLOCKED;
 
@@ -44,6 +44,6 @@ static bool needs_files(const struct protocol *p)
 /* Kills such a server, which Pacemaker then restarts. */
 void protocol_reconcile_reload(struct protocol *p)
 {
-    if (!p->server.stopping && needs_files(p))
+    if (!p->server.stopping && protocol_needs_files(p))
         protocol_kill(p);
 }

@@ -53,13 +53,13 @@ static int hide(const char *path, const struct redis_extent *extent)
     return rc ? rc : file_write_atomic(path, empty, FILE_MODE);
 }
 
-/* Returns 0 or -errno, which is -ENOENT if nothing is hidden. */
+/* Undoes as much as hide() has done. Returns 0 or -errno. */
 static int restore(const char *path)
 {
     cleanup_free char *hidden = xasprintf("%s" HIDDEN_SUFFIX, path);
     cleanup_free char *base = path_beside(path, EMPTY_BASE), *last = path_beside(path, EMPTY_LAST);
 
-    if (rename(hidden, path) < 0)
+    if (rename(hidden, path) < 0 && errno != ENOENT)
         return -errno;
     (void)file_remove(base);
     (void)file_remove(last);
@@ -85,8 +85,7 @@ bool aof_skip_begin(const struct redis_server *server, const struct strlist *set
     if (rc) {
         log_warning("cannot skip the AOF: %s", strerror(-rc));
         /* The manifest may have been replaced, although its directory could not be synced. */
-        rc = restore(path);
-        return rc && rc != -ENOENT;
+        return restore(path) != 0;
     }
     log_notice("not loading the AOF, because the primary will send newer data");
     return true;

@@ -15,7 +15,7 @@ enum redis_flag {
     REDIS_FLAG_STARTED,
     /* Pacemaker's history no longer has that start, but may have the failure that caused it. */
     REDIS_FLAG_CHECK_HISTORY,
-    /* A crashed server is to be restarted as soon as its port is free. */
+    /* A crashed or killed server is to be restarted as soon as its port is free. */
     REDIS_FLAG_RESTART,
     /* The start has overridden settings of redis.conf until the server has loaded its data. */
     REDIS_FLAG_OVERRIDES,
