@@ -814,6 +814,9 @@ static void report_reason(const char *name, char *reason)
     X(full_sync_fails, DEGRADED, "full-sync-failed node=n3", \
       n3->redis.status = PROTOCOL_STATUS_SEALED; degrade(&n3->redis_failure, \
           finding_reason(FINDING_FULL_SYNC_FAILED, "log", "No space", "detail", "x"))) \
+    X(full_sync_waits, DEGRADED, "replica-syncing node=n3", \
+      n3->redis.status = PROTOCOL_STATUS_SYNCING; \
+      degrade(&n3->redis_failure, finding_reason(FINDING_REPLICA_LINK_DOWN, "address", "n2:6379"))) \
     X(replica_too_old, DEGRADED, "rdb-version-unsupported", \
       n3->redis.status = PROTOCOL_STATUS_SYNCING; \
       degrade(&n3->redis_failure, finding_reason(FINDING_RDB_VERSION_UNSUPPORTED, "log", "11"))) \

@@ -82,6 +82,21 @@ static void rejected_login_counts_until_a_sync_begins(void **state)
     assert_null(redis_log_link_error(accepted));
 }
 
+static void error_of_a_step_that_has_succeeded_is_forgotten(void **state)
+{
+    static const char failure[] = "#Timeout receiving bulk data from MASTER";
+    static const char greeting[] = "*Master replied to PING, replication can continue...";
+    cleanup_free char *synced = LOG(0, failure, "*MASTER <-> REPLICA sync: Finished with success");
+    cleanup_free char *connected =
+        LOG(0, "#Error condition on socket for SYNC: Connection refused", greeting);
+    cleanup_free char *repeated = LOG(0, failure, greeting);
+    cleanup_free char *error = redis_log_link_error(repeated);
+
+    assert_null(redis_log_link_error(synced));
+    assert_null(redis_log_link_error(connected));
+    assert_string_equal(error, failure + 1);
+}
+
 static void cause_of_a_failed_download_by_valkey_is_found(void **state)
 {
     static const char *const cases[][3] = {
@@ -186,6 +201,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(link_error_is_found),
         cmocka_unit_test(rejected_login_counts_until_a_sync_begins),
+        cmocka_unit_test(error_of_a_step_that_has_succeeded_is_forgotten),
         cmocka_unit_test(cause_of_a_failed_download_by_valkey_is_found),
         cmocka_unit_test(truncated_earlier_part_of_an_aof_is_damage),
         cmocka_unit_test(replica_is_recognized_among_other_flags),

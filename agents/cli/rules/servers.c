@@ -267,6 +267,9 @@ static void explain_replica(const struct facts *facts, const struct facts_node *
     enum finding_id id = degraded_id(&node->redis_failure);
     const char *reason = is_replication_failure(id) ? node->redis_failure.reason : "";
     bool has_no_link = status == PROTOCOL_STATUS_DISCONNECTED && !is_recent(facts, node);
+    /* A primary that is saving makes a sync wait, and the replica then logs no error. */
+    bool is_waiting = status == PROTOCOL_STATUS_SYNCING && id == FINDING_REPLICA_LINK_DOWN &&
+                      !strstr(reason, "Redis log: ");
 
     if (id == FINDING_RDB_VERSION_UNSUPPORTED || id == FINDING_REPLICA_AUTH_FAILED) {
         finding_set(add_from_reason(findings, id, node->name, reason), "is_common",
@@ -275,7 +278,7 @@ static void explain_replica(const struct facts *facts, const struct facts_node *
         finding_set(add_from_reason(findings, FINDING_REPLICA_LINK_DOWN, node->name, reason),
                     "address", text_format("%s:%d", primary->redis.host, primary->redis.port),
                     "peer", primary->name);
-    } else if (*reason) {
+    } else if (*reason && !is_waiting) {
         finding_set(add_from_reason(findings, FINDING_FULL_SYNC_FAILED, node->name, reason), "peer",
                     primary->name);
     } else if (facts_is_incompatible(&node->redis, &primary->redis)) {

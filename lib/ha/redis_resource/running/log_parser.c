@@ -187,6 +187,19 @@ bool redis_log_is_auth_error(const char *error)
     return error && strstr(error, "AUTH");
 }
 
+/* Returns true if the server has got past the step of a sync that had failed. */
+static bool outdates_error(const char *text, const char *error)
+{
+    if (!error)
+        return false;
+    if (strstr(text, "sync: Finished with success") ||
+        str_starts(text, "Successful partial resync"))
+        return true;
+    if (strstr(text, " replied to PING"))
+        return str_starts(error, "Error condition on socket");
+    return str_starts(text, "Full resync from ") && redis_log_is_auth_error(error);
+}
+
 char *redis_log_link_error(char *log)
 {
     static const char detached[] = " " REDIS_DETACHED_HOST ":" REDIS_DETACHED_PORT;
@@ -207,7 +220,7 @@ char *redis_log_link_error(char *log)
         if (strstr(text, "onnecting to ")) {
             /* A detached replica logs a refused connection every second, which is expected. */
             is_detached = ends_with(text, detached) || ends_with(text, retired);
-        } else if (str_starts(text, "Full resync from ") && redis_log_is_auth_error(error)) {
+        } else if (outdates_error(text, error)) {
             error = nullptr;
         } else if (is_warning && !is_detached && is_replication_error(text)) {
             /* If an RDB file cannot be loaded, the cause is in the preceding line. */
