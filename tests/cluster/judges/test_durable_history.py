@@ -96,11 +96,13 @@ def test_an_aof_without_the_gate_loses_writes_in_a_power_failure(durable, tmp_pa
     path = tmp_path / "history.edn"
     turn_off(durable)
     primary = durable.wait_healthy()
+    for name in durable.names:
+        durable.redis(name, "CONFIG", "SET", "appendfsync", "no")
     with recording(durable, path, "--pipelined"):
         inject(durable, primary, ["power failure"] * 3, 1)
         wait_finding(durable, primary, "position-unknown")
         force_promote(durable, primary)
         recover(durable, lambda: boot_fenced_nodes(durable))
     missing = lost_writes(operations_by_set(path.read_text()))
-    report_figure(f"appendfsync everysec has lost {len(missing)} acknowledged writes")
+    report_figure(f"without any sync, Redis has lost {len(missing)} acknowledged writes")
     assert missing
