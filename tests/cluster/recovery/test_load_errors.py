@@ -111,6 +111,8 @@ def test_operator_can_give_up_the_rejected_writes(written):
     force_promote(written, "n1")
     assert values(written) == {""}
     assert last_promotion(written)["proven"] is False
+    metrics = written.node(written.promoted()).output("redis-ha metrics")
+    assert 'redis_ha_unproven_promotions{resource="redis"} 1' in metrics
     written.wait(
         lambda: written.node("n1").run(f"grep -r APPEND {DATA}/appendonlydir", check=False).returncode == 1,
         30,

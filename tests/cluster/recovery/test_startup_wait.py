@@ -76,9 +76,6 @@ def resume(cluster, absent):
     assert cluster.via_vip_retrying("SET", "resumed", "yes") == "OK"
     assert cluster.via_vip("GET", "kept") == "by all"
     assert "promotion-unproven" in finding_ids(cluster, new)
-    assert 'redis_ha_unproven_promotions{resource="redis"} 1' in cluster.node(new).output(
-        "redis-ha metrics", check=False
-    )
     last = report(cluster, new, "history")["promotions"][0]
     assert (last["to"], last["why"], last["proven"]) == (new, "started", False) and last["lost_bytes"] != 0
     return new
