@@ -185,10 +185,12 @@ static bool is_closed_at_once(const struct failed_probes *failed)
 }
 
 /* HAProxy closes new clients at its connection limit, which only its next monitor will report. */
-static bool has_begun_to_refuse(const struct facts *facts, const struct failed_probes *failed)
+static bool is_confirmed(const struct facts *facts, const struct failed_probes *failed)
 {
-    return is_closed_at_once(failed) &&
-           facts->now_s < failed->latest->last_success_s + HAPROXY_REPORT_S;
+    if (failed->count < 2)
+        return false;
+    return !is_closed_at_once(failed) ||
+           facts->now_s >= failed->latest->last_success_s + HAPROXY_REPORT_S;
 }
 
 static struct assessment assess(const struct facts *facts, const struct facts_endpoint *endpoint)
@@ -200,9 +202,8 @@ static struct assessment assess(const struct facts *facts, const struct facts_en
     read_probes(facts, &result);
     if (may_reach_primary && may_serve_writes(facts, &result))
         result.reachability = result.failed.count ? PARTLY_REACHABLE : REACHABLE;
-    else if (result.is_unbound || find_blocked_hop(facts, endpoint))
-        result.reachability = UNREACHABLE;
-    else if (result.failed.count > 1 && !has_begun_to_refuse(facts, &result.failed))
+    else if (is_confirmed(facts, &result.failed) || result.is_unbound ||
+             find_blocked_hop(facts, endpoint))
         result.reachability = UNREACHABLE;
     else if (result.is_placed)
         result.reachability =
