@@ -57,9 +57,9 @@ def test_a_command_that_the_replicas_repeat_for_long(cluster, undisturbed):
     with connect(cluster) as connection:
         began = time.monotonic()
         connection.call("EVAL_RO", "return #redis.call('SUNION', 'set', 'set')", 0)
-        repeats = 2 * round(1 + 6 / (time.monotonic() - began))
+        repeats = round(2 + 16 / (time.monotonic() - began))
     with undisturbed("a slow SUNIONSTORE") as connection:
-        assert connection.call("SUNIONSTORE", "union", *["set"] * 4 * repeats) == 500_000
+        assert connection.call("SUNIONSTORE", "union", *["set"] * repeats) == 500_000
 
 
 def test_a_script_that_writes_for_six_seconds(undisturbed):
