@@ -211,6 +211,24 @@ def test_a_start_fails_until_the_repair_succeeds(boot, directory, until):
     assert watermark_found(node) == RETRACTED.split() and last.stat().st_size == 0
 
 
+@pytest.mark.parametrize("writes, is_restored", [(b"", True), (WRITES, False)])
+def test_a_skipped_aof_returns_unless_a_server_has_written_in_its_place(boot, directory, until, writes, is_restored):
+    node = boot("durable/n1")
+    files = node.root / "var/lib/redis/appendonlydir"
+    (files / "appendonly.aof.manifest").rename(files / "appendonly.aof.manifest.skipped")
+    for name, contents in (
+        ("empty.base.aof", b""),
+        ("empty.incr.aof", writes),
+        ("appendonly.aof.manifest", b"file empty.base.aof seq 2 type b\nfile empty.incr.aof seq 2 type i\n"),
+    ):
+        (files / name).write_bytes(contents)
+        shutil.chown(files / name, "redis", "redis")
+    _, password = start_redis(node, directory, until, True)
+    assert ("watermark-loaded=1" in watermark_found(node)) == is_restored
+    assert node.call("EXISTS", *KEYS, password=password) == [str(len(KEYS) * is_restored)]
+    assert (files / "appendonly.aof.2.incr.aof").stat().st_size > 0
+
+
 def test_a_file_that_the_agent_has_synced_needs_no_watermark(boot, directory, until):
     node = boot("durable/n1")
     begin_rewrite(node, WRITES, WRITES)

@@ -380,6 +380,9 @@ static void become_primary(struct sim *sim, int node)
     struct sim_server *server = &sim->node[node].server;
 
     detach(sim, node);
+    /* Its writes go to the empty files, which are then kept, and lack the watermark's extent. */
+    if (server->emptied && server->has_skipped_aof)
+        sim->node[node].watermark.is_damaged = true;
     server->emptied = false;
     server->manual = false;
     server->has_replid2 = true;
