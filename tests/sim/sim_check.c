@@ -622,6 +622,14 @@ static void check_fencing_first(struct sim *sim, int node)
         sim_violation(sim, "fencing first", "n%d was promoted early after a node loss", node + 1);
 }
 
+/* Returns true if a durable node's watermark precedes all writes, so that any files satisfy it. */
+static bool has_confirmed_nothing(const struct sim *sim, int node)
+{
+    const struct sim_watermark *mark = &sim->node[node].server.watermark;
+
+    return sim_is_durable(sim) && mark->position.epoch && !mark->extent;
+}
+
 /* Checks a server that is about to be promoted. */
 void check_promotion(struct sim *sim, int node)
 {
@@ -639,7 +647,8 @@ void check_promotion(struct sim *sim, int node)
         sim->node[node].forced_run = 0;
         return;
     }
-    if (sim->node[node].server.files_lost && !sim->node[node].server.live)
+    if (sim->node[node].server.files_lost && !sim->node[node].server.live &&
+        !has_confirmed_nothing(sim, node))
         sim_violation(sim, "missing files detected", "n%d was promoted despite missing files",
                       node + 1);
     if (has_thawed(sim, node) && sim->node[node].server.paused)
