@@ -385,6 +385,8 @@ static bool has_just_woken(const struct sim *sim, int node)
     return sim->now < sim->node[node].watch.frozen_until + 10 * MS;
 }
 
+#define STALL_REPORT_TIME (200 * MS) /* The daemon learns of a stall's end at its next poll. */
+
 /* Returns true if the node's disk has stalled, and those of a majority have not. */
 static bool has_lone_stall(const struct sim *sim, int node)
 {
@@ -392,7 +394,9 @@ static bool has_lone_stall(const struct sim *sim, int node)
 
     for (int i = 0; i < sim_servers(sim); i++)
         stalled += sim->now < sim->node[i].disk_stalls_until;
-    return sim->now < sim->node[node].disk_stalls_until && 2 * stalled < sim_servers(sim);
+    return sim->node[node].disk_stalls_until &&
+           sim->now < sim->node[node].disk_stalls_until + STALL_REPORT_TIME &&
+           2 * stalled < sim_servers(sim);
 }
 
 /* Checks that a responsive, paused server is not killed, since it may have the last copy. */
