@@ -22,9 +22,11 @@ def undisturbed(cluster, report_figure):
     """Returns a context that yields a connection, and then asserts that nobody else has noticed more than a delay."""
 
     @contextmanager
-    def observe(title):
+    def observe(title, patience=90):
         before = cluster.server_processes(), cluster.promoted(), full_syncs(cluster)
-        with crowd(cluster, 10) as idle, cluster.observer(timeout=90) as bystander, connect(cluster) as connection:
+        with crowd(cluster, 10) as idle, cluster.observer(timeout=patience) as bystander, connect(
+            cluster
+        ) as connection:
             bystander.wait_writes_after(0, 30)
             began = time.monotonic()
             yield connection
@@ -78,7 +80,7 @@ def test_many_keys_that_expire_together(cluster, undisturbed):
         for first in range(0, 500_000, BATCH):
             script = f"for i = {first}, {first + BATCH - 1} do redis.call('PEXPIREAT', 'short' .. i, {due_ms}) end"
             connection.call("EVAL", script, 0)
-    with slow_fsync(cluster.lab, 10), undisturbed("500,000 keys expire, +10 ms") as connection:
+    with slow_fsync(cluster.lab, 10), undisturbed("500,000 keys expire, +10 ms", patience=2) as connection:
         cluster.wait(lambda: connection.call("DBSIZE") < 100_000, 180, "the keys have expired")
 
 
