@@ -76,6 +76,8 @@ def resume(cluster, absent):
     assert cluster.via_vip_retrying("SET", "resumed", "yes") == "OK"
     assert cluster.via_vip("GET", "kept") == "by all"
     assert "promotion-unproven" in finding_ids(cluster, new)
+    # An earlier test may have left such a promotion too.
+    assert re.search(r"^redis_ha_unproven_promotions\S+ [1-9]", cluster.node(new).output("redis-ha metrics"), re.M)
     last = report(cluster, new, "history")["promotions"][0]
     assert (last["to"], last["why"], last["proven"]) == (new, "started", False) and last["lost_bytes"] != 0
     return new
