@@ -390,13 +390,14 @@ static bool has_just_woken(const struct sim *sim, int node)
 /* Returns true if the node's disk has stalled, and those of a majority have not. */
 static bool has_lone_stall(const struct sim *sim, int node)
 {
+    uint64_t until = sim->node[node].disk_stalls_until;
     int stalled = 0;
 
+    if (!until || sim->now >= until + STALL_REPORT_TIME)
+        return false;
     for (int i = 0; i < sim_servers(sim); i++)
-        stalled += sim->now < sim->node[i].disk_stalls_until;
-    return sim->node[node].disk_stalls_until &&
-           sim->now < sim->node[node].disk_stalls_until + STALL_REPORT_TIME &&
-           2 * stalled < sim_servers(sim);
+        stalled += MIN(sim->now, until - 1) < sim->node[i].disk_stalls_until;
+    return 2 * stalled < sim_servers(sim);
 }
 
 /* Checks that a responsive, paused server is not killed, since it may have the last copy. */
