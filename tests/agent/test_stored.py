@@ -211,8 +211,8 @@ def test_a_start_fails_until_the_repair_succeeds(boot, directory, until):
     assert watermark_found(node) == RETRACTED.split() and last.stat().st_size == 0
 
 
-@pytest.mark.parametrize("writes, is_restored", [(b"", True), (WRITES, False)])
-def test_a_skipped_aof_returns_unless_a_server_has_written_in_its_place(boot, directory, until, writes, is_restored):
+@pytest.mark.parametrize("writes", [b"", WRITES], ids=["untouched", "promoted-by-hand"])
+def test_a_skipped_aof_returns(boot, directory, until, writes):
     node = boot("durable/n1")
     files = node.root / "var/lib/redis/appendonlydir"
     (files / "appendonly.aof.manifest").rename(files / "appendonly.aof.manifest.skipped")
@@ -224,9 +224,9 @@ def test_a_skipped_aof_returns_unless_a_server_has_written_in_its_place(boot, di
         (files / name).write_bytes(contents)
         shutil.chown(files / name, "redis", "redis")
     _, password = start_redis(node, directory, until, True)
-    assert ("watermark-loaded=1" in watermark_found(node)) == is_restored
-    assert node.call("EXISTS", *KEYS, password=password) == [str(len(KEYS) * is_restored)]
-    assert (files / "appendonly.aof.2.incr.aof").stat().st_size > 0
+    assert "watermark-loaded=1" in watermark_found(node)
+    assert node.call("MGET", *KEYS, password=password) == list(KEYS.values())
+    assert b"".join(path.read_bytes() for path in files.glob("empty.*")) == writes
 
 
 def test_a_file_that_the_agent_has_synced_needs_no_watermark(boot, directory, until):

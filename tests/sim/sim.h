@@ -274,6 +274,7 @@ struct sim_server {
     uint32_t backlog_start; /* Its length at its start, or after its last full sync */
     bool emptied;           /* Emptied by a failed full sync; reports no position */
     bool has_skipped_aof;   /* It was started like that */
+    bool hides_aof;         /* It has had no full sync since, so its files are still the old ones */
     uint64_t source_until;  /* Until then, a start may rely on what its daemon said at the stop */
     int min_replicas;       /* -1 until its daemon sets it */
     uint32_t priority;

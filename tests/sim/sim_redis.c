@@ -197,7 +197,7 @@ void server_start(struct sim *sim, int node)
                             sim->node[node].watermark.position.epoch &&
                             !sim->node[node].watermark.is_damaged;
     server->has_twins = false;
-    server->emptied = server->has_skipped_aof = skips_aof(sim, node);
+    server->emptied = server->has_skipped_aof = server->hides_aof = skips_aof(sim, node);
     server->source_until = 0;
     if (server->emptied)
         server->length = 0;
@@ -250,7 +250,7 @@ void server_sync_aof(struct sim *sim, int node)
 
     if (sim->persistence != SIM_AOF || server->emptied || sim->now < server->aof_complete_at)
         return;
-    if (server->has_load_errors && !server->live)
+    if (server->hides_aof || (server->has_load_errors && !server->live))
         return;
     server->is_truncated = server->is_truncated && !server->live;
     server->disk_stream = server->stream;
@@ -380,9 +380,6 @@ static void become_primary(struct sim *sim, int node)
     struct sim_server *server = &sim->node[node].server;
 
     detach(sim, node);
-    /* Its writes go to the empty files, which are then kept, and lack the watermark's extent. */
-    if (server->emptied && server->has_skipped_aof)
-        sim->node[node].watermark.is_damaged = true;
     server->emptied = false;
     server->manual = false;
     server->has_replid2 = true;

@@ -33,7 +33,7 @@ static void link_up(struct sim *sim, int node, int primary, bool partial)
     }
     replica->stream = from->stream;
     replica->link = MEMBER_LINK_UP;
-    replica->emptied = false;
+    replica->emptied = replica->hides_aof = false;
     if (!replica->live || other)
         replica->live_since = sim->now;
     replica->live = true;

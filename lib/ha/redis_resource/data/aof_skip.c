@@ -16,6 +16,7 @@
 #include <libgen.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 
 #define HIDDEN_SUFFIX ".skipped"
 #define EMPTY_BASE    "empty.base.aof"
@@ -53,12 +54,27 @@ static int hide(const char *path, const struct redis_extent *extent)
     return rc ? rc : file_write_atomic(path, empty, FILE_MODE);
 }
 
+/* A server that somebody has promoted by hand has its writes there. Returns 0 or -errno. */
+static int keep_if_written(const char *last)
+{
+    cleanup_free char *kept = xasprintf("%s.%lld", last, (long long)time(nullptr));
+    struct stat status;
+
+    if (stat(last, &status) < 0 || !status.st_size)
+        return 0;
+    log_warning("the server took writes while it lacked its data; they are kept in %s", kept);
+    return rename(last, kept) < 0 ? -errno : 0;
+}
+
 /* Undoes as much as hide() has done. Returns 0 or -errno. */
 static int restore(const char *path)
 {
     cleanup_free char *hidden = xasprintf("%s" HIDDEN_SUFFIX, path);
     cleanup_free char *base = path_beside(path, EMPTY_BASE), *last = path_beside(path, EMPTY_LAST);
+    int rc = keep_if_written(last);
 
+    if (rc)
+        return rc;
     if (rename(hidden, path) < 0 && errno != ENOENT)
         return -errno;
     (void)file_remove(base);
@@ -73,13 +89,9 @@ bool aof_skip_begin(const struct redis_server *server, const struct strlist *set
     struct watermark mark = aof_check_watermark(server);
     cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
     cleanup_free char *path = redis_stored_manifest(settings);
-    cleanup_free char *hidden = xasprintf("%s" HIDDEN_SUFFIX, path);
-    struct stat status;
     int rc;
 
     if (extent.size < SIZE_MIN || !extent.base || extent.base != mark.aof_base)
-        return false;
-    if (stat(hidden, &status) == 0) /* See aof_skip_is_pending(). */
         return false;
     rc = hide(path, &extent);
     if (rc) {
@@ -96,13 +108,9 @@ bool aof_skip_is_pending(const struct redis_server *server, const struct strlist
     cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
     cleanup_free char *path = redis_stored_manifest(settings);
     cleanup_free char *hidden = xasprintf("%s" HIDDEN_SUFFIX, path);
-    cleanup_free char *last = path_beside(path, EMPTY_LAST);
     struct stat status;
 
-    if (stat(hidden, &status) < 0)
-        return false;
-    /* A server that somebody has promoted by hand has writes there, which must not be dropped. */
-    return stat(last, &status) < 0 || status.st_size == 0;
+    return stat(hidden, &status) == 0;
 }
 
 void aof_skip_release(const struct redis_server *server, const struct strlist *settings,

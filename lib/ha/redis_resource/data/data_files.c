@@ -167,11 +167,13 @@ bool redis_data_has_incomplete_aof(const struct redis_server *server, const stru
 }
 
 /* Returns true if the server's AOF has the data that a primary has sent. */
-static bool has_synced_aof(const struct redis_view *view)
+static bool has_synced_aof(const struct redis_server *server, const struct redis_view *view)
 {
     const struct redis_info *info = &view->info;
+    bool is_linked = view->state == REDIS_REPLICA && info->link_up;
+    bool is_elected = view->state == REDIS_PRIMARY && redis_is_promoted(server);
 
-    if (view->state != REDIS_REPLICA || !info->link_up || !info->aof_enabled)
+    if (!info->aof_enabled || (!is_linked && !is_elected))
         return false;
     return !info->aof_rewriting && !info->aof_rewrite_scheduled &&
            str_eq(info->aof_rewrite_status, "ok");
@@ -189,7 +191,7 @@ void redis_data_record(const struct redis_server *server, const struct redis_vie
         redis_data_configured(server, &running);
     if (!running.count || redis_data_awaits_aof(server))
         return;
-    aof_skip_release(server, &running, has_synced_aof(view));
+    aof_skip_release(server, &running, has_synced_aof(server, view));
     /* Once the server has finished loading, its files may change. */
     if (view->state != REDIS_LOADING || !strlist_lookup(&running, "ended"))
         strlist_assign(&running, xstrdup("ended=no"));
