@@ -155,7 +155,7 @@ def test_a_failed_promotion_restarts_no_server(unfenced):
     def set_score_until_logged(score, message):
         """This is repeated, because redis-watch may overwrite the score at the same moment."""
         node.run(["crm_attribute", "--promotion=redis", "--lifetime=reboot", f"--update={score}"])
-        return message in node.read("/var/log/pacemaker/pacemaker.log")
+        return message.lower() in node.read("/var/log/pacemaker/pacemaker.log").lower()  # Pacemaker 3 has capitals.
 
     for score, message in (
         ("5000", "Result of promote operation for redis on n3: error"),
