@@ -364,4 +364,5 @@ def test_a_loading_server_that_dies_with_its_daemon_is_not_awaited(unfenced, pri
     node.run(f"echo 'no-such-directive yes' >>{CONF}")
     node.run(["kill", "-9", *map(str, unfenced.processes(loading, "redis-watch")), str(unfenced.pid(loading))])
     unfenced.wait(lambda: unfenced.via_vip("SET", "resumed", "yes") == "OK", 45, "the majority has resumed")
+    node.run(f"sed -i /no-such-directive/d {CONF}")  # Fencing will boot the node.
     node.power_off()
