@@ -72,15 +72,18 @@ def test_a_script_that_writes_for_six_seconds(undisturbed):
 
 
 def test_many_keys_that_expire_together(cluster, undisturbed):
+    began = time.monotonic()
     with connect(cluster) as connection:
         for first in range(0, 500_000, BATCH):
             script = f"for i = {first}, {first + BATCH - 1} do redis.call('SET', 'short' .. i, i) end"
             connection.call("EVAL", script, 0)
-        due_ms = int(connection.call("TIME")[0]) * 1000 + 15_000
+        # The second pass takes about as long as the first.
+        due_ms = (int(connection.call("TIME")[0]) + 15 + round(2 * (time.monotonic() - began))) * 1000
         for first in range(0, 500_000, BATCH):
             script = f"for i = {first}, {first + BATCH - 1} do redis.call('PEXPIREAT', 'short' .. i, {due_ms}) end"
             connection.call("EVAL", script, 0)
     with slow_fsync(cluster.lab, 10), undisturbed("500,000 keys expire, +10 ms", patience=2) as connection:
+        assert connection.call("DBSIZE") >= 500_000
         cluster.wait(lambda: connection.call("DBSIZE") < 100_000, 180, "the keys have expired")
 
 
