@@ -15,6 +15,8 @@ constexpr int RECOVERY_MS = 5000;
 constexpr int WAIT_PER_PROBE = 4;
 /* A longer one is taken for a shared stall that comes in bursts. */
 constexpr int SLOWEST_MS = 2000;
+/* A gate that waits for its disk answers each poll. After this long, it has been paused. */
+constexpr int REPORT_GAP_MS = 1000;
 
 /* Returns how long a probe may take. A slow disk is better than one that does not return. */
 static uint64_t probe_limit_ms(const struct protocol *p)
@@ -59,14 +61,14 @@ void protocol_track_gate_disk(struct protocol *p)
 {
     if (!protocol_gate_awaits_disk(p))
         p->disk.overdue_since_ms = 0;
-    else if (!p->disk.overdue_since_ms)
+    else if (!p->disk.overdue_since_ms || has_elapsed(p, p->disk.overdue_seen_ms, REPORT_GAP_MS))
         p->disk.overdue_since_ms = p->now_ms;
     p->disk.overdue_seen_ms = p->now_ms;
 }
 
 /*
  * Returns true if the gate's sync is overdue by down_after. A gate that has itself been paused
- * reports that too, but not twice.
+ * reports that too, but not for poll after poll.
  */
 bool protocol_gate_disk_hangs(const struct protocol *p)
 {
