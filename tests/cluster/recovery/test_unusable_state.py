@@ -15,6 +15,7 @@ pytestmark = pytest.mark.profiles("durable")
 
 KEYS = 100
 LATER = "redis-ha-epochs 3\nend\n"
+RUNNING_ROLES = {"primary", "replica", "waits"}
 
 
 @pytest.fixture
@@ -59,6 +60,9 @@ def test_all_nodes_boot_with_damaged_epochs(filled):
     filled.lab.wait_online()
     for name in filled.names:
         follow_remedy(filled, name, EPOCHS, "garbage")
+    filled.wait(
+        lambda: {node["role"] for node in report(filled, "n1")["nodes"]} <= RUNNING_ROLES, 90, "all servers run"
+    )
 
     def advice():
         status = report(filled, "n1")
