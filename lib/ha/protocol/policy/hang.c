@@ -202,16 +202,21 @@ void protocol_detect_hang(struct protocol *p, uint64_t silent_ms)
 
 /*
  * A primary whose gate cannot sync is as good as hung, although it responds. The other nodes' tests
- * of their own disks take the place of the second witness.
+ * of their own disks take the place of the second witness. The verdict lasts as long as the stall:
+ * those tests end with it, and the server would win the election, and could not begin its epoch.
  */
 void protocol_detect_hung_disk(struct protocol *p)
 {
+    /* That includes the epoch file, since a gate that has been replaced knows of no stall. */
+    if (!protocol_is_primary(p) || !p->outgoing.awaits_disk)
+        p->hang.has_hung_disk = false;
     if (!protocol_is_primary(p) || p->server.state != MEMBER_SERVER_RESPONDING)
         return;
-    if (!protocol_gate_disk_hangs(p) || !protocol_others_have_synced(p))
+    if (!p->hang.has_hung_disk && (!protocol_gate_disk_hangs(p) || !protocol_others_have_synced(p)))
         return;
     p->hang.is_last_copy = is_primary_last_copy(p);
-    if (!p->hang.is_last_copy)
+    p->hang.has_hung_disk = !p->hang.is_last_copy;
+    if (p->hang.has_hung_disk)
         protocol_set_hung(p, true);
 }
 
