@@ -171,7 +171,9 @@ static bool has_synced_aof(const struct redis_server *server, const struct redis
 {
     const struct redis_info *info = &view->info;
     bool is_linked = view->state == REDIS_REPLICA && info->link_up;
-    bool is_elected = view->state == REDIS_PRIMARY && redis_is_promoted(server);
+    /* One that was promoted by hand while it was empty has no earlier stream. */
+    bool is_elected =
+        view->state == REDIS_PRIMARY && info->replid2_offset > 1 && redis_is_promoted(server);
 
     if (!info->aof_enabled || (!is_linked && !is_elected))
         return false;
