@@ -16,7 +16,7 @@ constexpr int WAIT_PER_PROBE = 4;
 /* A longer one is taken for a shared stall that comes in bursts. */
 constexpr int SLOWEST_MS = 2000;
 /* A gate that waits for its disk answers each poll. After this long, it has been paused. */
-constexpr int REPORT_GAP_MS = 1000;
+constexpr int REPORT_GAP_MS = 400;
 
 /* Returns how long a probe may take. A slow disk is better than one that does not return. */
 static uint64_t probe_limit_ms(const struct protocol *p)

@@ -208,7 +208,7 @@ void protocol_detect_hang(struct protocol *p, uint64_t silent_ms)
 void protocol_detect_hung_disk(struct protocol *p)
 {
     /* That includes the epoch file, since a gate that has been replaced knows of no stall. */
-    if (!protocol_is_primary(p) || !p->outgoing.awaits_disk)
+    if (!protocol_is_primary(p) || (!p->outgoing.awaits_disk && !p->file.write_pending))
         p->hang.has_hung_disk = false;
     if (!protocol_is_primary(p) || p->server.state != MEMBER_SERVER_RESPONDING)
         return;
