@@ -129,6 +129,8 @@ static void only_an_overdue_sync_is_a_hang(void **unused)
     assert_false(gate_orders().awaits_work);
     inject_sync(1050, 5 * config.down_after_ms, config.down_after_ms);
     assert_int_equal(machine.server.state, MEMBER_SERVER_RESPONDING); /* It may have been paused. */
+    inject_sync(1300, 5 * config.down_after_ms + 250, config.down_after_ms);
+    assert_int_equal(machine.server.state, MEMBER_SERVER_RESPONDING);
     inject_sync(1540, 6 * config.down_after_ms, config.down_after_ms);
     assert_int_equal(machine.server.state, MEMBER_SERVER_HUNG);
 }
