@@ -296,6 +296,9 @@ static enum ocf_exit check_server(const struct redis_server *server, struct redi
     if (!input.is_probe && has_crashed(view)) {
         input.crashes = redis_crashes_count(server);
         advice = redis_corruption_advice(server);
+        /* The test may wait for a disk, which must not delay a failover. */
+        if (!advice && !redis_is_promoted(server))
+            advice = redis_storage_reason(server);
     }
     input.unresponsive_ms =
         is_busy_under_watch(server, view, watch) ? 0 : unresponsive_ms(server, view);

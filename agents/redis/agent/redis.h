@@ -41,6 +41,9 @@ enum ocf_exit redis_launch_and_wait(const struct redis_server *server, struct de
  */
 char *redis_corruption_advice(const struct redis_server *server);
 
+/* Returns the exit reason if the data directory rejects a write, or NULL. The caller frees it. */
+char *redis_storage_reason(const struct redis_server *server);
+
 /*
  * Returns the end of the server's log, or of its output if it has no log file. The caller frees it.
  */
@@ -161,7 +164,7 @@ struct redis_monitor_input {
     int64_t unresponsive_ms;       /* How long the server has not responded. */
     bool link_lost;                /* A replica's link has been down beyond the grace period. */
     size_t crashes;                /* The number of recent crashes, if the server has crashed. */
-    const char *corruption_advice; /* From redis_corruption_advice(), or NULL. */
+    const char *corruption_advice; /* Its data files or their directory are unusable, or NULL. */
     const char *write_error;       /* Why a primary rejected the test write, or NULL. */
     const char *save_error;        /* Why the server cannot save its data, or NULL. */
     /*

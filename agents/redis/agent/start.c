@@ -200,6 +200,16 @@ char *redis_log_tail(const struct redis_server *server)
     return redis_log_read_tail(server->context, &server->privileges, logfile);
 }
 
+/* The server's own message depends on the step that wrote first. A lack of space has its own. */
+char *redis_storage_reason(const struct redis_server *server)
+{
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+    const char *dir = server->conf ? redis_conf_data_dir(server->conf) : nullptr;
+    int rc = dir ? dir_test_storage(dir) : 0;
+
+    return rc && rc != -ENOSPC ? xasprintf(OCF_STORAGE_REASON, dir, strerror(-rc)) : nullptr;
+}
+
 char *redis_corruption_advice(const struct redis_server *server)
 {
     cleanup_free char *log = redis_log_tail(server), *cause = nullptr;
@@ -412,17 +422,6 @@ static enum ocf_exit launch_once(const struct redis_server *server, struct deadl
     return wait_for_response(server, &id, log_end, deadline, view);
 }
 
-/* The server's own message depends on the step that wrote first. A lack of space has its own. */
-static void blame_data_directory(const struct redis_server *server)
-{
-    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
-    const char *dir = redis_conf_data_dir(server->conf);
-    int rc = dir_test_storage(dir);
-
-    if (rc && rc != -ENOSPC)
-        (void)ocf_fail(OCF_ERR_GENERIC, OCF_STORAGE_REASON, dir, strerror(-rc));
-}
-
 enum ocf_exit redis_launch_and_wait(const struct redis_server *server, struct deadline deadline,
                                     struct redis_view *view)
 {
@@ -431,8 +430,9 @@ enum ocf_exit redis_launch_and_wait(const struct redis_server *server, struct de
     if (rc && (redis_flag_is_set(server, REDIS_FLAG_UNLOADABLE) || redis_data_awaits_aof(server)))
         rc = launch_once(server, deadline, view);
     if (rc) {
-        blame_data_directory(server);
-        return rc;
+        cleanup_free char *reason = redis_storage_reason(server);
+
+        return reason ? ocf_fail(rc, "%s", reason) : rc;
     }
     redis_set_replication_credentials(server, view, deadline);
     redis_data_end_overrides(server, view);
