@@ -135,6 +135,43 @@ static void only_an_overdue_sync_is_a_hang(void **unused)
     assert_int_equal(machine.server.state, MEMBER_SERVER_HUNG);
 }
 
+static void gate_that_is_paused_twice_is_no_hang(void **unused)
+{
+    start_as_durable_primary();
+    inject_sync(1050, 5 * config.down_after_ms, config.down_after_ms);
+    inject_sync(1600, 6 * config.down_after_ms, 2 * config.down_after_ms);
+    assert_int_equal(machine.server.state, MEMBER_SERVER_RESPONDING);
+}
+
+/* Lets the gate's sync hang until that time. */
+static void stall_replica(uint64_t from, uint64_t until, bool others_work)
+{
+    for (uint64_t now = from; now <= until; now += 250) {
+        for (uint32_t node = 2; node <= 3; node++) {
+            peer[node].newest = disk.timelines[0];
+            peer[node].has_synced = others_work;
+            inject_state(now, node, &peer[node]);
+        }
+        inject_snapshot(now);
+        inject_sync(now, now, now);
+    }
+}
+
+static void replica_is_killed_after_its_disk_alone_has_hung_for_a_minute(void **unused)
+{
+    start_as_replica();
+    restart_in_durable_epoch();
+    inject_ring(1010, 1, 3, true);
+    stall_replica(2000, 100000, false);
+    peer[2].suspect = 2; /* The primary is silent. */
+    stall_replica(100250, 200000, true);
+    peer[2].suspect = 0;
+    stall_replica(200250, 259000, true);
+    assert_false(was_seen(PROTOCOL_EFFECT_KILL));
+    stall_replica(259250, 261000, true);
+    assert_true(was_seen(PROTOCOL_EFFECT_KILL));
+}
+
 static void gate_waits_for_a_replica_that_is_at_work(void **unused)
 {
     start_as_durable_primary();
@@ -272,6 +309,8 @@ int main(void)
         cmocka_unit_test(gate_learns_of_a_first_rewrite),
         cmocka_unit_test(server_without_the_settings_cannot_serve),
         cmocka_unit_test(only_an_overdue_sync_is_a_hang),
+        cmocka_unit_test(gate_that_is_paused_twice_is_no_hang),
+        cmocka_unit_test(replica_is_killed_after_its_disk_alone_has_hung_for_a_minute),
         cmocka_unit_test(gate_waits_for_a_replica_that_is_at_work),
         cmocka_unit_test(older_gate_gets_no_replicas_unless_the_server_syncs),
         cmocka_unit_test(replica_is_at_work_while_a_large_write_arrives),

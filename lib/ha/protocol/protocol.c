@@ -256,6 +256,7 @@ static void dispatch(struct protocol *p, const struct protocol_event *event)
 static void reconcile(struct protocol *p)
 {
     protocol_detect_hung_disk(p);
+    protocol_end_stalled_replica(p);
     protocol_reconcile_postponement(p);
     protocol_reconcile_peers(p);
     protocol_reconcile_broken_link(p);

@@ -220,6 +220,29 @@ void protocol_detect_hung_disk(struct protocol *p)
         protocol_set_hung(p, true);
 }
 
+/*
+ * A replica can go on writing to the page cache of a hung disk. It is killed after the same minute
+ * as a silent one. The primary has its data, and a majority of working disks.
+ */
+void protocol_end_stalled_replica(struct protocol *p)
+{
+    const struct protocol_member *primary = protocol_writable_primary(p);
+    bool is_running =
+        p->server.state == MEMBER_SERVER_RESPONDING || p->server.state == MEMBER_SERVER_HUNG;
+    bool is_replica = is_running && !protocol_is_primary(p) && !p->event.new_process;
+    bool is_dispensable = primary && is_working(p, primary) && protocol_quorate(p) &&
+                          protocol_newest_timeline(p)->is_durable && protocol_others_have_synced(p);
+
+    if (!is_replica || !is_dispensable || !protocol_gate_awaits_disk(p))
+        p->disk.lone_ms = 0;
+    else if (!p->disk.lone_ms)
+        p->disk.lone_ms = p->now_ms;
+    if (!p->disk.lone_ms || !has_elapsed(p, p->disk.lone_ms, PROTOCOL_PATIENCE_MS))
+        return;
+    if (protocol_gate_disk_hangs(p) && !p->hang.is_last_copy && !p->server.stopping)
+        protocol_kill(p);
+}
+
 /* Records our probe of the server on `suspect`, or, if that is 0, Sentinel's view of ours. */
 void protocol_on_witness(struct protocol *p, uint32_t suspect, enum member_answer answer)
 {

@@ -25,6 +25,7 @@ void protocol_reconcile_disk(struct protocol *p);
 /* hang.c decides whether an unresponsive server is hung. */
 void protocol_detect_hang(struct protocol *p, uint64_t silent_ms);
 void protocol_detect_hung_disk(struct protocol *p);
+void protocol_end_stalled_replica(struct protocol *p);
 void protocol_track_copies(struct protocol *p);
 void protocol_on_witness(struct protocol *p, uint32_t suspect, enum member_answer answer);
 void protocol_on_port(struct protocol *p, uint32_t node, enum protocol_port port);
