@@ -299,7 +299,7 @@ static bool has_taken_effect(const struct update *update)
 
     do {
         cleanup_strlist struct strlist values = {};
-        int rc = attrd_query(nullptr, update->name, deadline, &values);
+        int rc = attrd_query("--node=localhost", update->name, deadline, &values);
 
         if (rc && rc != -ENODATA)
             break;

@@ -385,8 +385,7 @@ int attrd_query(const char *scope, const char *name, struct deadline deadline,
                 struct strlist *values)
 {
     cleanup_free char *name_option = xasprintf("--name=%s", name);
-    const char *const argv[] = {"attrd_updater", "--query", scope ? scope : name_option,
-                                scope ? name_option : nullptr, nullptr};
+    const char *const argv[] = {"attrd_updater", "--query", scope, name_option, nullptr};
     cleanup_free char *output = nullptr;
     cleanup_strlist struct strlist environment = {};
     const struct run_options options = {.environment = &environment, .deadline = deadline};

@@ -25,8 +25,8 @@ void tool_set_failure(const char *text);
 
 /*
  * Appends the values that attrd has for an attribute, escaped as attrd_updater prints them. `scope`
- * is "--all", "--node=NAME", or NULL for the local node. Returns 0, an error of run_tool(), or
- * -EBADMSG.
+ * is "--all" or "--node=NAME", where attrd takes "localhost" for its own node. Returns 0, an error
+ * of run_tool(), or -EBADMSG.
  */
 [[nodiscard]] int attrd_query(const char *scope, const char *name, struct deadline deadline,
                               struct strlist *values);

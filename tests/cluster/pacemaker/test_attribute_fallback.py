@@ -25,6 +25,22 @@ def status_of(lab, name):
     return lab.node(name).run(["attrd_updater", "--query", "--name", "redis-status"], check=False).stdout
 
 
+def test_the_values_of_other_nodes_do_not_cause_the_fallback(pytestconfig):
+    with new_lab(pytestconfig, "attrd") as lab:
+        layout = Layout(lab, 3)
+        write_confirmed(lab, layout, "kept")
+        for node in lab.nodes:  # The first batch of each new daemon is read back.
+            log = "/run/redis-ha/redis/redis/watch.log"
+            written = node.read(log).count("redis-status=")
+            node.run("pkill -x redis-watch")
+            lab.wait(
+                lambda node=node, written=written: node.read(log).count("redis-status=") > written,
+                60,
+                f"{node.name} has published its status again",
+            )
+            assert "using attrd_updater" not in node.read(log)
+
+
 @pytest.mark.parametrize("function", ["crm_ipc_connect", "crm_ipc_send", "effect"])
 def test_scores_and_statuses_reach_pacemaker_without_the_private_ipc(pytestconfig, tmp_path, function):
     with new_lab(pytestconfig, "attrd") as lab:
