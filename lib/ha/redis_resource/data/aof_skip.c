@@ -62,7 +62,7 @@ static int keep_if_written(const char *last)
 
     if (stat(last, &status) < 0 || !status.st_size)
         return 0;
-    log_warning("the server took writes while it lacked its data; they are kept in %s", kept);
+    log_warning("the server accepted writes while it lacked its data; they are kept in %s", kept);
     return rename(last, kept) < 0 ? -errno : 0;
 }
 
