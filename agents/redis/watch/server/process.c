@@ -179,7 +179,7 @@ void process_monitor_signal(struct process_monitor *monitor, enum protocol_effec
         log_error("Redis did not confirm the write pause in time; suspending it");
     if (is_reload && !rc)
         log_notice("killed Redis, so that the next monitor restarts it with its data files");
-    else if (signal == SIGKILL && !rc && p->disk.lone_ms)
+    else if (signal == SIGKILL && !rc && p->lone_stall.since_ms)
         log_error("killed Redis, because its disk has hung for a minute while the others work");
     else if (signal == SIGKILL && !rc)
         log_error("killed Redis to prevent it from accepting writes alongside the next primary");

@@ -269,6 +269,9 @@ struct protocol {
         uint64_t spared_until_ms; /* Nor must a hung replica before this time */
         uint64_t dispensable_ms;  /* When its restart would last have gained nothing */
     } hang;
+    struct {
+        uint64_t since_ms; /* Since when only the disk of the local replica has hung, or 0 */
+    } lone_stall;
 
     /* Stalled disks (policy/disk.c). */
     struct {
@@ -277,7 +280,6 @@ struct protocol {
         uint64_t probed_ms; /* When the last probe began */
         uint64_t due_ms;    /* The last success counts until this time, when the next is due */
         uint64_t needed_ms; /* Since when a remote primary has been waiting for its disk, or 0 */
-        uint64_t lone_ms;   /* Since when only the disk of the local replica has hung, or 0 */
         uint64_t failed_ms; /* When the last slow or failed one ended, or 0 */
         /* The first and the last report of the gate's overdue sync; the first is 0 without one */
         uint64_t overdue_since_ms, overdue_seen_ms;

@@ -234,10 +234,10 @@ void protocol_end_stalled_replica(struct protocol *p)
                           protocol_newest_timeline(p)->is_durable && protocol_others_have_synced(p);
 
     if (!is_replica || !is_dispensable || !protocol_gate_awaits_disk(p))
-        p->disk.lone_ms = 0;
-    else if (!p->disk.lone_ms)
-        p->disk.lone_ms = p->now_ms;
-    if (!p->disk.lone_ms || !has_elapsed(p, p->disk.lone_ms, PROTOCOL_PATIENCE_MS))
+        p->lone_stall.since_ms = 0;
+    else if (!p->lone_stall.since_ms)
+        p->lone_stall.since_ms = p->now_ms;
+    if (!p->lone_stall.since_ms || !has_elapsed(p, p->lone_stall.since_ms, PROTOCOL_PATIENCE_MS))
         return;
     if (protocol_gate_disk_hangs(p) && !p->hang.is_last_copy && !p->server.stopping)
         protocol_kill(p);
