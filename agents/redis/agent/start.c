@@ -200,14 +200,14 @@ char *redis_log_tail(const struct redis_server *server)
     return redis_log_read_tail(server->context, &server->privileges, logfile);
 }
 
-/* The server's own message depends on the step that wrote first. A lack of space has its own. */
+/* The server's own message depends on the step that wrote first. */
 char *redis_storage_reason(const struct redis_server *server)
 {
-    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
-    const char *dir = server->conf ? redis_conf_data_dir(server->conf) : nullptr;
-    int rc = dir ? dir_test_storage(dir) : 0;
+    int rc = redis_data_test_storage(server);
 
-    return rc && rc != -ENOSPC ? xasprintf(OCF_STORAGE_REASON, dir, strerror(-rc)) : nullptr;
+    if (!rc)
+        return nullptr;
+    return xasprintf(OCF_STORAGE_REASON, redis_conf_data_dir(server->conf), strerror(-rc));
 }
 
 char *redis_corruption_advice(const struct redis_server *server)

@@ -462,19 +462,14 @@ static void report_fence_devices(const struct nodes *nodes, const char *here,
     }
 }
 
-/* A lack of space for the data has findings of its own. */
 static void report_storage(const struct redis_server *server)
 {
     const char *dir = RHA_STATE_DIR;
     int rc = dir_test_storage(dir);
 
     if (!rc && server->conf) {
-        cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
-
         dir = redis_conf_data_dir(server->conf);
-        rc = dir_test_storage(dir);
-        if (rc == -ENOSPC)
-            return;
+        rc = redis_data_test_storage(server);
     }
     if (rc)
         SELFCHECK_PRINT(storage_problem, text_format("%s: %s", dir, strerror(-rc)));

@@ -586,6 +586,14 @@ bool redis_data_uses_aof(const struct redis_server *server)
     return is_aof_enabled(&recorded) || redis_conf_equals(server->conf, "appendonly", "yes");
 }
 
+int redis_data_test_storage(const struct redis_server *server)
+{
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+    int rc = server->conf ? dir_test_storage(redis_conf_data_dir(server->conf)) : 0;
+
+    return rc == -ENOSPC ? 0 : rc;
+}
+
 static bool had_load_errors(const struct redis_server *server, const struct redis_info *info)
 {
     cleanup_action_state struct action_state state = action_state_read(server->context);

@@ -49,6 +49,12 @@ bool redis_data_has_incomplete_aof(const struct redis_server *server,
 bool redis_data_uses_aof(const struct redis_server *server);
 
 /*
+ * Tests a write to the data directory as the server's user. Returns -EIO, -EROFS or 0. The result
+ * is also 0 without a redis.conf, and for a lack of space, which has findings of its own.
+ */
+[[nodiscard]] int redis_data_test_storage(const struct redis_server *server);
+
+/*
  * Applies the persistence settings of redis.conf that the start has overridden, once the server has
  * a complete dataset. A failure is logged, and the next monitor retries.
  */
