@@ -265,9 +265,9 @@ struct protocol {
         uint64_t offset;          /* What others must have before the local server is killed */
         uint64_t hung_ms;         /* Since when the local replica has been hung */
         bool is_last_copy;        /* The server is hung, but must not be killed */
-        bool has_hung_disk;       /* The primary counts as hung, because its gate cannot sync */
         uint64_t spared_until_ms; /* Nor must a hung replica before this time */
         uint64_t dispensable_ms;  /* When its restart would last have gained nothing */
+        bool has_hung_disk;       /* The primary counts as hung, because its gate cannot sync */
     } hang;
     struct {
         uint64_t since_ms; /* Since when only the disk of the local replica has hung, or 0 */

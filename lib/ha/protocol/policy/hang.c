@@ -36,6 +36,13 @@ static bool is_working(const struct protocol *p, const struct protocol_member *m
     return protocol_has_stream(m) || m == protocol_writable_primary(p);
 }
 
+static bool has_working_primary(const struct protocol *p)
+{
+    const struct protocol_member *primary = protocol_writable_primary(p);
+
+    return primary && protocol_quorate(p) && is_working(p, primary);
+}
+
 static bool is_intact(const struct protocol *p, const struct protocol_member *m)
 {
     return is_working(p, m) && m->last.vote.is_intact;
@@ -119,14 +126,13 @@ static bool is_primary_last_copy(struct protocol *p)
 /* A replica is needed until a primary works without it. That primary's reports lag by a second. */
 static bool is_replica_last_copy(struct protocol *p)
 {
-    const struct protocol_member *primary = protocol_writable_primary(p);
     const struct quorum_servers *servers = newest_servers(p);
 
     if (p->server.answered && (!p->server.live || survives_restart(p)))
         return false;
     if (p->config.upstream && find_member(p, m, is_working(p, m) && m->last.link == MEMBER_LINK_UP))
         return false;
-    if (!primary || !protocol_quorate(p) || !is_working(p, primary)) {
+    if (!has_working_primary(p)) {
         p->hang.hung_ms = 0;
         return newest_epoch(p);
     }
@@ -135,7 +141,7 @@ static bool is_replica_last_copy(struct protocol *p)
     if (!p->hang.hung_ms)
         p->hang.hung_ms = p->now_ms;
     if (!has_elapsed(p, p->hang.hung_ms, PROTOCOL_STATE_INTERVAL_MS)) {
-        p->hang.offset = primary->last.offset;
+        p->hang.offset = protocol_writable_primary(p)->last.offset;
         return true;
     }
     return protocol_count_servers(p, servers, has_needed_offset) < quorum_majority(servers);
@@ -226,12 +232,11 @@ void protocol_detect_hung_disk(struct protocol *p)
  */
 void protocol_end_stalled_replica(struct protocol *p)
 {
-    const struct protocol_member *primary = protocol_writable_primary(p);
     bool is_running =
         p->server.state == MEMBER_SERVER_RESPONDING || p->server.state == MEMBER_SERVER_HUNG;
     bool is_replica = is_running && !protocol_is_primary(p) && !p->event.new_process;
-    bool is_dispensable = primary && is_working(p, primary) && protocol_quorate(p) &&
-                          protocol_newest_timeline(p)->is_durable && protocol_others_have_synced(p);
+    bool is_dispensable = has_working_primary(p) && protocol_newest_timeline(p)->is_durable &&
+                          protocol_others_have_synced(p);
 
     if (!is_replica || !is_dispensable || !protocol_gate_awaits_disk(p))
         p->lone_stall.since_ms = 0;
