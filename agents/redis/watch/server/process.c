@@ -180,7 +180,7 @@ void process_monitor_signal(struct process_monitor *monitor, enum protocol_effec
     if (is_reload && !rc)
         log_notice("killed Redis, so that the next monitor restarts it with its data files");
     else if (signal == SIGKILL && !rc && p->lone_stall.since_ms)
-        log_error("killed Redis, because its disk has hung for a minute while the others work");
+        log_error("killed Redis while its disk is stalled and a majority of the disks work");
     else if (signal == SIGKILL && !rc)
         log_error("killed Redis to prevent it from accepting writes alongside the next primary");
     if (signal == SIGCONT)
