@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from cluster.helpers.example import WATCH_LOG
 from cluster.helpers.labs import new_lab
 from cluster.helpers.layouts import Layout, write_confirmed
 from compiler import shared_library
@@ -30,15 +31,14 @@ def test_the_values_of_other_nodes_do_not_cause_the_fallback(pytestconfig):
         layout = Layout(lab, 3)
         write_confirmed(lab, layout, "kept")
         for node in lab.nodes:  # The first batch of each new daemon is read back.
-            log = "/run/redis-ha/redis/redis/watch.log"
-            written = node.read(log).count("redis-status=")
+            written = node.read(WATCH_LOG).count("redis-status=")
             node.run("pkill -x redis-watch")
             lab.wait(
-                lambda node=node, written=written: node.read(log).count("redis-status=") > written,
+                lambda node=node, written=written: node.read(WATCH_LOG).count("redis-status=") > written,
                 60,
                 f"{node.name} has published its status again",
             )
-            assert "using attrd_updater" not in node.read(log)
+            assert "using attrd_updater" not in node.read(WATCH_LOG)
 
 
 @pytest.mark.parametrize("function", ["crm_ipc_connect", "crm_ipc_send", "effect"])
@@ -52,7 +52,7 @@ def test_scores_and_statuses_reach_pacemaker_without_the_private_ipc(pytestconfi
         lab.node(old).run("kill -KILL $(pidof redis-server)")
         new = lab.wait(lambda: (name := layout.writable()) != old and name, 60, "another server accepts writes")
         lab.wait(lambda: 'value="primary"' in status_of(lab, new), 30, "its status is published")
-        assert "using attrd_updater" in lab.node(new).read("/run/redis-ha/redis/redis/watch.log")
+        assert "using attrd_updater" in lab.node(new).read(WATCH_LOG)
 
         lab.node(new).run("attrd_updater --name redis-status --delete")
         lab.wait(lambda: 'value="primary"' in status_of(lab, new), 30, "a lost attribute is written again")
