@@ -55,9 +55,12 @@ class Relay:
                 target.sendall(data)
         with suppress(OSError):
             target.shutdown(socket.SHUT_RDWR)
+        if source in self.links:  # Redis 8 has a second one, which lasts only for the transfer of the RDB file.
+            self.links.remove(source)
         source.close()
 
     def inject(self, *command):
+        assert self.links
         for link in self.links:
             link.sendall(encode(*command))
 
@@ -108,7 +111,7 @@ def test_a_server_that_is_kept_from_detaching_does_not_send_its_own_password(clu
     relay.inject("ACL", "SETUSER", "redis-ha", "-replicaof")
     cluster.wait(lambda: "-replicaof" in cluster.redis("n2", "ACL", "LIST"), 30, "the server has run the command")
     cluster.discard_after_test()
-    for link in relay.links:
+    for link in list(relay.links):
         link.shutdown(socket.SHUT_RDWR)
     pings = relay.received.count(b"PING")
     cluster.wait(lambda: relay.received.count(b"PING") > pings + 30, 60, "the servers have tried again and again")
