@@ -109,7 +109,10 @@ def test_a_saved_dataset_replaces_an_aof_that_is_lost_after_the_stop(cluster, le
 
 
 def test_a_server_that_a_failed_full_sync_has_emptied_writes_no_aof(cluster, ledger):
-    """The next start would take a new base file for one that has all writes."""
+    """The next start would take a new base file for one that has all writes.
+
+    Redis 7.0 drops its keys before the step that fails here. Later servers keep them, and must lose no write either.
+    """
     primary, (emptied, other) = cluster.promoted(), cluster.replicas()
     node = cluster.node(emptied)
 
@@ -117,13 +120,16 @@ def test_a_server_that_a_failed_full_sync_has_emptied_writes_no_aof(cluster, led
         return int(cluster.info(primary, "stats")["sync_full"])
 
     node.run(f"rm -f {DATA}/dump.rdb && mkdir {DATA}/dump.rdb")
+    before = full_syncs()
     cluster.redis(emptied, "REPLICAOF", "NO", "ONE")
-    cluster.wait(lambda: cluster.redis(emptied, "DBSIZE") == "0", 60, "a full sync has emptied the server")
+    cluster.wait(lambda: full_syncs() >= before + 2, 90, "a full sync has failed")
+    is_empty = cluster.redis(emptied, "DBSIZE") == "0"
+    assert is_empty or not cluster.info(emptied, "server")["redis_version"].startswith("7.0.")
     manifest = node.output(f"cat {AOF}/*.manifest")
     lose(cluster, "incremental", [emptied])
     before = full_syncs()
     cluster.wait(lambda: full_syncs() >= before + 2, 90, "more full syncs have failed")
-    assert node.output(f"cat {AOF}/*.manifest") == manifest
+    assert node.output(f"cat {AOF}/*.manifest") == manifest or not is_empty
     assert report(cluster, primary)["replicas_confirming"] == 1
     power_failure(cluster.lab)
     (node.on_disk(named(DATA)) / "dump.rdb").rmdir()
