@@ -11,17 +11,26 @@
 #include "lib/redis/info.h"
 #include "lib/redis/log_line.h"
 
-/* CLIENT INFO is one line of CLIENT LIST. An ACL may forbid it. */
+/*
+ * One line shows the format, so the shortest lists are tried first. CLIENT INFO would need a
+ * permission that the documented ACL lacks. An ACL may also forbid CLIENT LIST.
+ */
 static const char *misread_client_field(struct redis_client *client, struct deadline deadline)
 {
-    cleanup_strlist struct strlist reply = {};
-    struct client_entry entry;
-    char *text;
+    static const char *const types[] = {"master", "replica", "normal"};
 
-    if (redis_command_args(client, deadline, &reply, "CLIENT", "INFO"))
-        return nullptr;
-    text = reply.item[0];
-    return client_list_next(&text, &entry) ? entry.misread : "id";
+    for (size_t i = 0; i < ARRAY_SIZE(types); i++) {
+        cleanup_strlist struct strlist reply = {};
+        struct client_entry entry;
+        char *text;
+
+        if (redis_command_args(client, deadline, &reply, "CLIENT", "LIST", "TYPE", types[i]))
+            return nullptr;
+        text = reply.item[0];
+        if (client_list_next(&text, &entry))
+            return entry.misread;
+    }
+    return "id";
 }
 
 static bool has_unknown_log_format(struct redis_client *client, struct deadline deadline)
