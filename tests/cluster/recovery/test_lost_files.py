@@ -111,7 +111,7 @@ def test_a_saved_dataset_replaces_an_aof_that_is_lost_after_the_stop(cluster, le
 def test_a_server_that_a_failed_full_sync_has_emptied_writes_no_aof(cluster, ledger):
     """The next start would take a new base file for one that has all writes.
 
-    Redis 7.0 drops its keys before the step that fails here. Later servers keep them, and must lose no write either.
+    Redis 7 drops its keys before the step that fails here. Redis 8 keeps them, and must lose no write either.
     """
     primary, (emptied, other) = cluster.promoted(), cluster.replicas()
     node = cluster.node(emptied)
@@ -124,7 +124,8 @@ def test_a_server_that_a_failed_full_sync_has_emptied_writes_no_aof(cluster, led
     cluster.redis(emptied, "REPLICAOF", "NO", "ONE")
     cluster.wait(lambda: full_syncs() >= before + 2, 90, "a full sync has failed")
     is_empty = cluster.redis(emptied, "DBSIZE") == "0"
-    assert is_empty or not cluster.info(emptied, "server")["redis_version"].startswith("7.0.")
+    server = cluster.info(emptied, "server")
+    assert is_empty or "valkey_version" in server or int(server["redis_version"].partition(".")[0]) >= 8
     manifest = node.output(f"cat {AOF}/*.manifest")
     lose(cluster, "incremental", [emptied])
     before = full_syncs()
