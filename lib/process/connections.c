@@ -114,21 +114,45 @@ static bool describe_connection(struct tcp_connection *connection)
     return true;
 }
 
-void connections_visit(pid_t pid, tcp_connection_fn *visit, void *data)
+int descriptors_visit(pid_t pid, descriptor_fn *visit, void *data)
 {
     cleanup_free char *directory = xasprintf("/proc/%d/fd", (int)pid);
     cleanup_close int process = pidfd_of(pid);
     cleanup_closedir DIR *dir = process < 0 ? nullptr : opendir(directory);
     const struct dirent *entry;
 
-    while (dir && (entry = readdir(dir))) {
-        int fd = (int)parse_leading(entry->d_name, INT32_MAX);
-        struct tcp_connection connection = {.fd = fd < 0 ? -1 : pidfd_copy_fd(process, fd)};
+    if (!dir)
+        return process < 0 ? process : -errno;
+    while ((entry = readdir(dir))) {
+        int number = (int)parse_leading(entry->d_name, INT32_MAX);
+        cleanup_close int fd = number < 0 ? -EBADF : pidfd_copy_fd(process, number);
+        int rc = fd < 0 ? fd : visit(data, &fd);
 
-        if (connection.fd >= 0 && describe_connection(&connection))
-            visit(data, &connection);
-        cleanup_closep(&connection.fd);
+        if (rc && rc != -EBADF) /* The process may have closed the descriptor meanwhile. */
+            return rc;
     }
+    return 0;
+}
+
+struct connection_visitor {
+    tcp_connection_fn *visit;
+    void *data;
+};
+
+static int visit_if_connection(void *data, int *fd)
+{
+    const struct connection_visitor *visitor = data;
+    struct tcp_connection connection = {.fd = *fd};
+
+    if (describe_connection(&connection))
+        visitor->visit(visitor->data, &connection);
+    *fd = connection.fd;
+    return 0;
+}
+
+void connections_visit(pid_t pid, tcp_connection_fn *visit, void *data)
+{
+    (void)descriptors_visit(pid, visit_if_connection, &(struct connection_visitor){visit, data});
 }
 
 int64_t connection_idle_ms(int fd)

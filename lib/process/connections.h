@@ -25,6 +25,15 @@
 /* Writes the numeric local address of a TCP connection. Returns 0 or a negative errno value. */
 [[nodiscard]] int connection_local_host(int fd, char host[INET6_ADDRSTRLEN]);
 
+/* *fd is a duplicate. It is closed afterwards, unless the function takes it and sets it to -1. */
+typedef int descriptor_fn(void *data, int *fd);
+
+/*
+ * Calls `visit` for each descriptor of a process. Returns 0, the first negative errno value that
+ * `visit` has returned, or one that says why the descriptors are inaccessible.
+ */
+[[nodiscard]] int descriptors_visit(pid_t pid, descriptor_fn *visit, void *data);
+
 /* A TCP connection of another process. An IPv4 address is never in the form ::ffff:a.b.c.d. */
 struct tcp_connection {
     int fd; /* A duplicate, which keeps the connection open even if the process exits. */

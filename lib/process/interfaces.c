@@ -91,6 +91,25 @@ bool address_find_in_subnet(const char *address, const char *const *excluded,
     return is_found;
 }
 
+void addresses_list(struct strlist *addresses)
+{
+    struct ifaddrs *all = nullptr;
+
+    if (getifaddrs(&all) < 0)
+        return;
+    for (const struct ifaddrs *interface = all; interface; interface = interface->ifa_next) {
+        char host[INET6_ADDRSTRLEN];
+
+        if (!interface->ifa_addr || getnameinfo(interface->ifa_addr, sizeof(struct sockaddr_in6),
+                                                host, sizeof(host), nullptr, 0, NI_NUMERICHOST))
+            continue;
+        /* A link-local address has the name of its interface as a suffix. */
+        if (!str_starts(host, "127.") && !str_eq(host, "::1") && !strchr(host, '%'))
+            strlist_append(addresses, host, nullptr);
+    }
+    freeifaddrs(all);
+}
+
 int address_events_open(void)
 {
     const struct sockaddr_nl groups = {.nl_family = AF_NETLINK,

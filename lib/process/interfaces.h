@@ -5,7 +5,11 @@
 #ifndef RHA_LIB_PROCESS_INTERFACES_H
 #define RHA_LIB_PROCESS_INTERFACES_H
 
+#include "lib/base/strlist.h"
 #include <netinet/in.h>
+
+/* Appends the numeric addresses from which this machine can connect to others beyond its link. */
+void addresses_list(struct strlist *addresses);
 
 /* Returns true if the numeric address is currently assigned to a local interface. */
 bool address_is_local(const char *address);

@@ -9,6 +9,7 @@ lib_librha_a_SOURCES += \
 	%D%/proc.c %D%/proc.h \
 	%D%/run.c %D%/run.h \
 	%D%/sandbox.c %D%/sandbox.h \
+	%D%/source_filter.c %D%/source_filter.h \
 	%D%/start.c \
 	%D%/tcp_sockets.c %D%/tcp_sockets.h \
 	%D%/unprivileged.c %D%/unprivileged.h

@@ -22,7 +22,7 @@ NOBODY = 65534
 class Deployment:
     """A primary, two replicas and the primary's gate."""
 
-    def __init__(self, spawn, port, directory, program, tls=False):
+    def __init__(self, spawn, port, directory, program, tls=False, passes_through=False):
         self.spawn, self.unused_port, self.directory = spawn, port, directory
         self.settings = {"owner": 0, "required": 1, "password": PASSWORD}
         self.server_options, self.client_options = ["--port"], {}
@@ -45,7 +45,11 @@ class Deployment:
             stderr=None,
             env={"ASAN_OPTIONS": "detect_leaks=0"},
         )
-        self.wait_status(state="open", linked=2)
+        if passes_through:
+            self.settings["passes-through"] = 1
+            self.wait_status(passes_through=1)
+        else:
+            self.wait_status(state="open", linked=2)
 
     def begin_epoch(self):
         """Lets the gate serve the primary's present replication ID, from the next call of status() on."""

@@ -338,10 +338,12 @@ static void set_proof(enum redis_proof proof)
 static void enable_gates(void)
 {
     facts.report.quorum_servers = 3;
-    facts.wants_synchronous = true;
+    facts.wants_synchronous = facts.wants_gate_only = true;
+    facts.report.nodes[0].gate.port = 16379;
+    facts.report.node_count = 1;
     for_each_node (node, &facts) {
-        node->redis.gate =
-            (struct gate_status){.state = GATE_STANDBY, .port = 16379, .required = 1};
+        node->redis.gate = (struct gate_status){
+            .state = GATE_STANDBY, .port = 16379, .required = 1, .is_filtered = true};
         node->uses_gate = true;
     }
     n2->redis.gate.state = GATE_OPEN;
@@ -351,6 +353,7 @@ static void enable_gates(void)
 static void remove_haproxy(void)
 {
     facts.haproxy = (struct facts_clone){};
+    facts.wants_gate_only = false;
     set_all_haproxies("");
     for_each_node (node, &facts)
         node->uses_gate = false;
@@ -737,6 +740,13 @@ static void report_reason(const char *name, char *reason)
       enable_gates(); n2->redis.gate.oldest_held_us = 6000000; facts.write = WRITE_REJECTED) \
     X(primary_gate_failed, DOWN, "gate-failed node=n2", \
       enable_gates(); n2->redis.gate.state = GATE_FAILED; fail_two_probes()) \
+    X(sentinel_without_gate_only, DEGRADED, "sentinel-bypasses-gate port=16379", \
+      enable_gates(); facts.wants_gate_only = false) \
+    X(filter_not_attached, DEGRADED, "port-unfiltered node=n3", \
+      enable_gates(); n3->redis.gate.is_filtered = false; n3->redis.gate.filter_error = EPERM) \
+    X(passing_gate_failed, DEGRADED, "gate-failed node=n3 passes_through=yes", \
+      facts.wants_gate_only = true; for_each_node (node, &facts) node->redis.gate.is_filtered = true; \
+      n3->redis.gate.passes_through = true; n3->redis.gate.problem[0] = 'x') \
     X(replica_gate_failed, DEGRADED, "gate-failed node=n3 successors=n1", \
       enable_gates(); n3->redis.gate.state = GATE_FAILED) \
     X(gate_restarts, UNKNOWN, "gate-starting", \
@@ -1247,24 +1257,29 @@ static void report_reason(const char *name, char *reason)
       report(n1, "split-brain-setting=two nodes"); \
       facts.config.fence_race = ((struct fence_race){true, "db", true, 20, 20})) \
     X(only_ipmi, OK, "fencing-shares-power", facts.config.onboard_device_count = 1) \
-    X(direct_clients, OK, "gate-bypassed count=2 addresses=::1 | sentinel-bypasses-gate", \
+    X(direct_clients, OK, "gate-bypassed count=2 addresses=::1", \
       enable_gates(); report(n2, "direct.count=2\ndirect.addresses=::1")) \
+    X(writer_on_a_node, OK, "gate-bypassed count=1", \
+      enable_gates(); report(n2, "direct.count=1\ndirect.writers=1\ndirect.addresses=::1")) \
+    X(direct_writer, DEGRADED, "direct-writers count=2 writers=1 port=16379", \
+      enable_gates(); facts.wants_gate_only = false; facts.sentinel.disabled = true; \
+      report(n2, "direct.count=2\ndirect.writers=1\ndirect.addresses=192.0.2.99")) \
     X(primary_does_not_sync, DEGRADED, \
-      "server-not-durable node=n2 is_in_memory=yes has_other_config= | sentinel-bypasses-gate", \
+      "server-not-durable node=n2 is_in_memory=yes has_other_config=", \
       enable_gates(); report(n2, "direct.count=0\ndurable=1"); n2->redis.lacks_fsync = true) \
     X(replica_has_other_config, DEGRADED, \
-      "server-not-durable node=n3 is_in_memory= has_other_config=yes | sentinel-bypasses-gate", \
+      "server-not-durable node=n3 is_in_memory= has_other_config=yes", \
       enable_gates(); facts.report.is_durable = true; report(n2, "direct.count=0\ndurable=1"); \
       report(n3, "durable=0"); n3->redis.lacks_fsync = true; n3->redis.vote = REPORT_VOTE_NO_FSYNC) \
-    X(synchronous_in_memory, OK, "sentinel-bypasses-gate", \
+    X(synchronous_in_memory, OK, "", \
       enable_gates(); report(n2, "direct.count=0\ndurable=0"); n2->redis.lacks_fsync = true) \
-    X(clients_not_listed, OK, "gate-bypass-unknown | sentinel-bypasses-gate", \
+    X(clients_not_listed, OK, "gate-bypass-unknown", \
       enable_gates()) \
-    X(gate_firewalled, DEGRADED, "gate-unreachable peer=n3 port=16379 | sentinel-bypasses-gate", \
+    X(gate_firewalled, DEGRADED, "gate-unreachable peer=n3 port=16379", \
       enable_gates(); report(n2, "direct.count=0\ngate-unreachable=n3 16379")) \
-    X(gates_and_one_voter, OK, "sentinel-bypasses-gate", \
+    X(gates_and_one_voter, OK, "", \
       enable_gates(); report(n2, "direct.count=0\ngate-unreachable="); add_voter("n4")) \
-    X(gates_and_two_voters, OK, "sentinel-bypasses-gate | synchronous-minority copies=2", \
+    X(gates_and_two_voters, OK, "synchronous-minority copies=2", \
       enable_gates(); report(n2, "direct.count=0"); add_voter("n4"); add_voter("n5")) \
     X(heartbeats_work, OK, "", enable_heartbeats(0); n1->redis.peer.longest_silence_ms = 150) \
     X(short_silence_so_far, OK, "", enable_heartbeats(1000); n1->redis.peer.longest_silence_ms = 150) \
@@ -1290,10 +1305,10 @@ static void report_reason(const char *name, char *reason)
     X(node_down_after_without_haproxy, OK, "routing-waits-for-corosync clients=192.0.2.10", \
       enable_heartbeats(1000); vip->with_primary = true) \
     X(proxies_in_fast_profile, OK, "", enable_heartbeats(1000); add_proxies()) \
-    X(durability_removed_from_file, OK, "config-not-durable node=n3 | sentinel-bypasses-gate", \
+    X(durability_removed_from_file, OK, "config-not-durable node=n3", \
       enable_gates(); facts.report.is_durable = true; report(n2, "direct.count=0\ndurable=1"); \
       report(n3, "durable=0")) \
-    X(proxies_in_durable_profile, OK, "sentinel-bypasses-gate", enable_heartbeats(1000); \
+    X(proxies_in_durable_profile, OK, "", enable_heartbeats(1000); \
       enable_gates(); report(n2, "direct.count=0"); add_proxies()) \
     X(proxy_does_not_bind_lease, DEGRADED, "proxy-heartbeats-blocked node=p1 peer=n2", \
       enable_heartbeats(1000); add_proxies(); strcpy(n2->redis.peer.unheard, "p1")) \

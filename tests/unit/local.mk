@@ -23,6 +23,7 @@ unit_tests = \
 	%D%/test_format_helpers \
 	%D%/test_format_local \
 	%D%/test_format_status \
+	%D%/test_gate_admitted \
 	%D%/test_gate_barrier \
 	%D%/test_gate_channel \
 	%D%/test_gate_recorder \

@@ -14,7 +14,7 @@
 static const struct piece state_sample[] = {
     FIXED(MAGIC_AND_VERSION),
     VALUE("01", kind, REDIS_MESSAGE_STATE),
-    LENGTH("bb01"),
+    LENGTH("bd01"),
     VALUE("0a3139322e302e322e3131", address.host, "192.0.2.11"),
     VALUE("1280", address.port, 0x8012),
     VALUE("13000000000000000000000000000000000000000000000000000000000000ff",
@@ -161,6 +161,7 @@ static const struct piece state_sample[] = {
     FLAG(state.vote.may_lack_tail),
     FLAG(state.vote.has_retracted),
     FLAG(state.newest.trusts_retraction),
+    VALUE("b380", state.route.announced_port, 0x80b3),
     {},
 };
 #undef RECORD
@@ -276,7 +277,7 @@ static void state_of_release_3_1_0_ends_earlier(void **unused)
     struct redis_message message = {.kind = REDIS_MESSAGE_STATE,
                                     .state = {.newest.is_final = true, .is_at_work = true}};
     uint8_t bytes[SAMPLE_SIZE];
-    int length = redis_message_encode(&message, bytes, sizeof(bytes)) - 4;
+    int length = redis_message_encode(&message, bytes, sizeof(bytes)) - 6;
 
     bytes[4] = (uint8_t)length;
     bytes[5] = (uint8_t)(length >> 8);

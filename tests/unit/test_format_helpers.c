@@ -21,6 +21,7 @@ static const struct piece route_sample[] = {
     VALUE(" epoch=1001", epoch, 1001),
     VALUE(" serial=1002", serial, 1002),
     VALUE(" max-clients=1006", max_clients, 1006),
+    VALUE(" announced-port=1007", announced_port, 1007),
     VALUE(" standby=1", is_standby, true),
     OR("", is_standby, false),
     VALUE(" state=open\nprimary", state, ROUTE_OPEN),

@@ -94,6 +94,7 @@ static char *write_gate(const void *record)
                                                     .username = sample->username,
                                                     .password = sample->password};
     gate_being_written = sample;
+    watch.params.synchronous = true;
     watch.local.process.pid = sample->pid;
     watch.local.syncs_aof = !sample->needs_sync;
     strcpy(watch.local.aof_manifest, sample->manifest);

@@ -315,6 +315,91 @@ static void full_ring_releases_nothing_early(void **state)
     assert_true(confirm(0, REPLICA("a", last)));
 }
 
+/* ---- Read sessions ---- */
+
+#define READ_ONLY(id, previous, linked)                                                            \
+    (&(struct barrier_position){                                                                   \
+        .is_read_only = true, .is_linked = linked, .replid = id, .previous_replid = previous})
+
+/* Each of these tests begins with a reply of a replica that waits for the next query. */
+static int setup_replica(void **state)
+{
+    barrier = (struct barrier){};
+    query(READ_ONLY("a", "", true));
+    ticket = barrier_hold(&barrier);
+    return 0;
+}
+
+static void reader_needs_a_later_query(void **state)
+{
+    assert_true(barrier.has_read_session && barrier_needs_primary(&barrier));
+    barrier_ask_primary(&barrier);
+    ticket = barrier_hold(&barrier);
+    assert_false(barrier_on_primary(&barrier, READ_ONLY("a", "", true), now_us));
+    assert_false(is_released());
+    assert_false(query(READ_ONLY("a", "", true)));
+    assert_true(is_released());
+    assert_false(barrier_needs_primary(&barrier));
+}
+
+static void readers_survive_the_promotion_of_another_server(void **state)
+{
+    assert_false(query(READ_ONLY("a", "", false)));
+    ticket = barrier_hold(&barrier);
+    assert_false(query(READ_ONLY("b", "a", true)));
+    assert_true(is_released());
+}
+
+static void read_session_ends_unless_the_server_has_stayed_a_replica(void **state)
+{
+    const struct barrier_position *const doubtful[] = {
+        PRIMARY("b", 10),
+        READ_ONLY("b", "a", false), /* Promoted, and sealed again */
+        READ_ONLY("c", "b", true),  /* Promoted, and then replaced */
+        READ_ONLY("b", "", true),   /* After a full sync */
+        REPLICA("a", 10),           /* Writable */
+        nullptr,
+    };
+
+    for (size_t i = 0; i < sizeof(doubtful) / sizeof(doubtful[0]); i++) {
+        setup_replica(state);
+        assert_true(query(doubtful[i]));
+        assert_false(is_released() || barrier.has_read_session || barrier.has_session);
+    }
+}
+
+static void one_reply_does_not_both_end_and_begin_a_session(void **state)
+{
+    barrier_configure(&barrier, &(struct barrier_orders){.epoch = 2, .replid = "b", .required = 1});
+    assert_true(query(PRIMARY("b", 10)));
+    assert_true(!barrier.has_session && barrier_needs_primary(&barrier));
+    assert_false(query(PRIMARY("b", 10)));
+    assert_true(barrier.has_session);
+
+    ticket = barrier_hold(&barrier);
+    assert_true(query(READ_ONLY("b", "a", false)));
+    assert_false(barrier.has_read_session || is_released());
+}
+
+static void stale_replica_has_no_read_session(void **state)
+{
+    assert_true(barrier_configure(&barrier, &(struct barrier_orders){.closes_readers = true}));
+    assert_false(query(READ_ONLY("a", "", true)));
+    assert_false(barrier.has_read_session || is_released());
+    assert_true(barrier.as_replica >= ticket);
+}
+
+static void passing_barrier_releases_everything(void **state)
+{
+    barrier = (struct barrier){};
+    barrier_pass_through(&barrier);
+    ticket = barrier_hold(&barrier);
+    assert_true(is_released());
+    assert_false(query(READ_ONLY("a", "", true)) || query(PRIMARY("b", 10)) || query(nullptr));
+    ticket = barrier_hold(&barrier);
+    assert_true(is_released() && !barrier_needs_primary(&barrier));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -340,6 +425,13 @@ int main(void)
         cmocka_unit_test_setup(window_follows_the_rate_of_confirmed_requests, setup),
         cmocka_unit_test_setup(busy_primary_causes_no_stall, setup),
         cmocka_unit_test_setup(full_ring_releases_nothing_early, setup),
+        cmocka_unit_test_setup(reader_needs_a_later_query, setup_replica),
+        cmocka_unit_test_setup(readers_survive_the_promotion_of_another_server, setup_replica),
+        cmocka_unit_test_setup(read_session_ends_unless_the_server_has_stayed_a_replica,
+                               setup_replica),
+        cmocka_unit_test_setup(one_reply_does_not_both_end_and_begin_a_session, setup_replica),
+        cmocka_unit_test_setup(stale_replica_has_no_read_session, setup_replica),
+        cmocka_unit_test(passing_barrier_releases_everything),
     };
 
     return cmocka_run_group_tests(tests, nullptr, nullptr);

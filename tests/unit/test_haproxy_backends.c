@@ -87,6 +87,19 @@ static void only_writes_use_the_port_of_the_gate(void **state)
     assert_servers("defaults h:health-of:redis", &route, ENABLED("2") DISABLED("1") DISABLED("3"));
 }
 
+static void with_gate_only_readers_use_the_gates_unless_those_pass_through(void **state)
+{
+    struct route route = sample_route();
+
+    route.announced_port = 16379;
+    assert_servers("defaults r:replicas-of:redis", &route, DISABLED("2") ENABLED("1") ENABLED("3"));
+    route.gate_port = 16379;
+    assert_servers("defaults r:replicas-of:redis", &route,
+                   "    server n2 192.0.2.12:16379 check port 16379 disabled\n"
+                   "    server n1 192.0.2.11:16379 check port 16379\n"
+                   "    server n3 192.0.2.13:16379 check port 16379\n");
+}
+
 static void readiness_survives_a_reload_and_is_no_backend_of_a_resource(void **state)
 {
     cleanup_free struct backends *backends = sample_backends("defaults ready:readiness\n", nullptr);

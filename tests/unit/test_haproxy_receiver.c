@@ -37,7 +37,11 @@ void record_attribute(struct attr_manager *manager, const char *name, const char
 
 static int setup(void **state)
 {
+    static struct loop *loop; /* It does not run. */
+
+    loop = loop ? loop : loop_new();
     memset(&receiver, 0, sizeof(receiver));
+    receiver.announcer = address_announcer_open(loop, send_addresses, &receiver);
     receipts = 0;
     return 0;
 }

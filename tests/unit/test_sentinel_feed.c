@@ -16,6 +16,9 @@ static int record_command(struct redis_async *connection, int64_t deadline_ms, r
                           void *data, const char *const *elements);
 static int record_disconnect(const char *path);
 static int record_message(struct cpg_group *group, const void *bytes, size_t length);
+#define monitoring_end               record_removal
+#define monitoring_begin             record_monitor
+#define sentinel_applied_was_removed was_removed
 #include "agents/sentinel/watch/main.c"
 #undef main
 
@@ -47,6 +50,25 @@ static int record_disconnect(const char *path)
     disconnects++;
     errno = ENOENT;
     return -1;
+}
+
+static bool is_removed;
+
+void record_removal(const struct sentinel_server *server, struct redis_async *sentinel)
+{
+    is_removed = true;
+    snprintf(sent + strlen(sent), sizeof(sent) - strlen(sent), "REMOVE\n");
+}
+
+void record_monitor(const struct sentinel_server *server, struct redis_async *sentinel,
+                    const char *host, int port, int other_sentinels)
+{
+    snprintf(sent + strlen(sent), sizeof(sent) - strlen(sent), "MONITOR %s %d\n", host, port);
+}
+
+bool was_removed(const char *run_dir)
+{
+    return is_removed;
 }
 
 static char last_message[256];
@@ -93,6 +115,7 @@ static int setup(void **state)
         .context = &feed.context, .params = &feed.params, .redis = "redis"};
     feed.sentinel = (struct redis_async *)&feed; /* This is never dereferenced. */
     disconnects = 0;
+    is_removed = false;
     return 0;
 }
 
@@ -153,6 +176,44 @@ static void sentinel_keeps_its_primary_while_the_route_is_closed(void **state)
     sentinel_reports("192.0.2.12", "7");
     assert_string_equal(sent, "");
     assert_int_equal(disconnects, 0);
+}
+
+#define GATE_ONLY_PROMOTION(port)                                                                  \
+    "redis-ha-route 1 resource=redis epoch=7 serial=2 announced-port=" port " state=open\n"        \
+    "primary node=n2 host=192.0.2.12 port=6379\n"
+
+static void sentinel_follows_gate_only_within_an_epoch(void **state)
+{
+    deliver(PROMOTION);
+    deliver(GATE_ONLY_PROMOTION("16379"));
+    sentinel_reports("192.0.2.12", "7");
+    assert_true(str_starts(sent, "REMOVE\nMONITOR 192.0.2.12 6379\n" HELLO));
+    assert_non_null(strstr(sent, ",7,mymaster,192.0.2.12,16379,7\n"));
+}
+
+static void sentinel_reports_nothing(void)
+{
+    *sent = '\0';
+    on_masters_reply(&feed, &(struct redis_reply){.elements = &(struct strlist){}});
+}
+
+static void sentinel_names_no_gate_in_a_minority(void **state)
+{
+    deliver(PROMOTION);
+    on_minority(&feed, "", 0);
+    sentinel_reports("192.0.2.12", "7");
+    assert_string_equal(sent, "");
+
+    deliver(GATE_ONLY_PROMOTION("6379"));
+    feed.minority_until_ms = clock_ms() + 60000;
+    sentinel_reports("192.0.2.12", "7");
+    assert_string_equal(sent, "REMOVE\n");
+    feed.minority_until_ms = feed.known.heard_ms[0];
+    sentinel_reports_nothing();
+    assert_string_equal(sent, ""); /* No route has arrived since. */
+    feed.minority_until_ms--;
+    sentinel_reports_nothing();
+    assert_true(str_starts(sent, "MONITOR 192.0.2.12 6379\n" HELLO));
 }
 
 static void a_peer_that_leaves_the_group_is_removed(void **state)
@@ -222,6 +283,8 @@ int main(void)
         cmocka_unit_test_setup(a_placeholder_is_used_without_peers, setup),
         cmocka_unit_test_setup(clients_are_disconnected_twice, setup),
         cmocka_unit_test_setup(sentinel_keeps_its_primary_while_the_route_is_closed, setup),
+        cmocka_unit_test_setup(sentinel_follows_gate_only_within_an_epoch, setup),
+        cmocka_unit_test_setup(sentinel_names_no_gate_in_a_minority, setup),
         cmocka_unit_test_setup(a_peer_that_leaves_the_group_is_removed, setup),
         cmocka_unit_test_setup(another_epoch_or_a_discarded_hello_means_out_of_sync, setup),
     };

@@ -196,6 +196,7 @@ struct facts {
     bool is_starting;              /* The start of one of its servers is in progress. */
     bool requires_quorum;          /* Its failover does not wait for fencing. */
     char upstream[HOST_PORT_SIZE]; /* The parameter, or empty. */
+    bool wants_gate_only;          /* It has gate_only=true. */
     bool wants_synchronous;        /* It has synchronous=true. */
     char maintenance_resource[REPORT_NAME_SIZE]; /* Redis or its HAProxy, if in maintenance. */
     char blocked_node[NODE_NAME_SIZE];           /* Where on-fail=block leaves a failed primary. */
@@ -346,14 +347,16 @@ bool facts_is_reporting(const struct facts_node *node);
 
 /* Returns the status of a node's gate, or NULL if `node` is NULL or has no recent one. */
 const struct gate_status *facts_gate(const struct facts_node *node);
+/* Returns the port of the gates, or 0 if no node has reported one. */
+int facts_gate_port(const struct facts *facts);
 /* Returns the status of the primary's gate if its figures are valid, and otherwise NULL. */
 const struct gate_status *facts_active_gate(const struct facts *facts);
 /* Returns the status of a node's gate if that has timed a sync of the AOF, and otherwise NULL. */
 const struct gate_status *facts_syncing_gate(const struct facts_node *node);
 /* Returns true if the primary's gate lacks replicas, or has held a reply for seconds. */
 bool facts_gate_is_waiting(const struct facts *facts);
-/* Returns true if Pacemaker shows that no HAProxy could send clients to the gate. */
-bool facts_lack_haproxy(const struct facts *facts);
+/* Returns true if Pacemaker shows that neither an HAProxy nor gate_only sends clients to it. */
+bool facts_gate_is_unused(const struct facts *facts);
 /* These return true if the node's server or its HAProxy has the mode on, or has it off. */
 bool facts_node_is_synchronous(const struct facts *facts, const struct facts_node *node);
 bool facts_node_is_asynchronous(const struct facts *facts, const struct facts_node *node);
@@ -455,8 +458,9 @@ void pacemaker_simulate_failover(const struct cluster_status *cluster, struct de
 
 /* Returns the resource's stop timeout in milliseconds, or -1 if there is no such resource. */
 int64_t pacemaker_stop_timeout_ms(const struct cluster_status *cluster, const char *resource);
-/* Returns true if the resource has synchronous=true. */
-bool pacemaker_is_synchronous(const struct cluster_status *cluster, const char *resource);
+/* Returns true if a boolean parameter of the resource is true on this node. */
+bool pacemaker_param_is_true(const struct cluster_status *cluster, const char *resource,
+                             const char *name);
 /* Reads what decides a fence race for a Redis resource, which need not exist yet. */
 struct fence_race pacemaker_fence_race(const struct cluster_status *cluster, const char *resource);
 /* Returns the IDs of all resources of ocf:redis-ha:redis. The caller clears them. */

@@ -55,10 +55,11 @@ const char *pacemaker_param(const struct cluster_status *cluster, const char *re
                       name);
 }
 
-bool pacemaker_is_synchronous(const struct cluster_status *cluster, const char *resource)
+bool pacemaker_param_is_true(const struct cluster_status *cluster, const char *resource,
+                             const char *name)
 {
-    return cluster_status_has(
-        cluster, PRIMITIVE "/param[@name='synchronous']" CIB_ON_LOCAL_NODE CIB_IS_TRUE, resource);
+    return cluster_status_has(cluster, PRIMITIVE "/param[@name='%s']" CIB_ON_LOCAL_NODE CIB_IS_TRUE,
+                              resource, name);
 }
 
 static int64_t clone_max(const struct cluster_status *cluster, const char *clone)
@@ -154,9 +155,11 @@ static void read_sentinel_primary(const struct reader *reader, struct facts_node
     const struct facts *facts = reader->facts;
     const char *address =
         xpath_text(reader->cluster, ATTRIBUTE, node->name, facts->sentinel.id, "-master");
+    int gate_port = facts_gate_port(facts);
 
     for_each_node (other, facts) {
-        if (str_eq(text_format("%s:%d", other->redis.host, other->redis.port), address))
+        if (str_eq(text_format("%s:%d", other->redis.host, other->redis.port), address) ||
+            str_eq(text_format("%s:%d", other->redis.host, gate_port), address))
             COPY_TEXT(node->sentinel_primary, other->name);
     }
 }
@@ -393,7 +396,9 @@ static void read_synchronous(const struct reader *reader)
         cluster_status_all(reader->cluster, OUR_PRIMITIVES "/@id", "haproxy");
 
     COPY_TEXT(facts->upstream, pacemaker_param(reader->cluster, facts->resource, "upstream"));
-    facts->wants_synchronous = pacemaker_is_synchronous(reader->cluster, facts->resource);
+    facts->wants_synchronous =
+        pacemaker_param_is_true(reader->cluster, facts->resource, "synchronous");
+    facts->wants_gate_only = pacemaker_param_is_true(reader->cluster, facts->resource, "gate_only");
     for (size_t i = 0; i < ids.count; i++) {
         read_gate_routing(reader, ids.item[i]);
         read_own_backends(reader, ids.item[i]);
@@ -611,6 +616,8 @@ static const char *find_haproxy(const struct cluster_status *cluster, const stru
     return xpath_text(cluster, OUR_PRIMITIVES "/@id", "haproxy");
 }
 
+#define ENDS_WITH_PORT "contains(concat(@value, '$'), ':%d$')"
+
 /* Returns true if the Sentinel announces a server, and always at a port that is not ours. */
 static bool watches_other_port(const struct cluster_status *cluster, const struct facts *facts,
                                const char *sentinel)
@@ -620,8 +627,8 @@ static bool watches_other_port(const struct cluster_status *cluster, const struc
     bool knows_port = false;
 
     for_each_node (server, &facts->report) {
-        if (cluster_status_has(cluster, "%s[contains(concat(@value, '$'), ':%d$')]", announced,
-                               server->port))
+        if (cluster_status_has(cluster, "%s[" ENDS_WITH_PORT " or " ENDS_WITH_PORT "]", announced,
+                               server->port, facts_gate_port(facts)))
             return false;
         knows_port = knows_port || server->port;
     }

@@ -34,6 +34,15 @@ const struct gate_status *facts_gate(const struct facts_node *node)
     return &node->redis.gate;
 }
 
+int facts_gate_port(const struct facts *facts)
+{
+    for_each_node (server, &facts->report) {
+        if (server->gate.port)
+            return server->gate.port;
+    }
+    return 0;
+}
+
 const struct gate_status *facts_active_gate(const struct facts *facts)
 {
     const struct gate_status *gate = facts_gate(facts_active_primary(facts));
@@ -60,13 +69,13 @@ bool facts_gate_is_waiting(const struct facts *facts)
            gate->oldest_held_us > LONG_HOLD_US;
 }
 
-bool facts_lack_haproxy(const struct facts *facts)
+bool facts_gate_is_unused(const struct facts *facts)
 {
     for_each_node (node, facts) {
         if (node->uses_gate)
             return false;
     }
-    return facts->pacemaker == FACTS_RESPONDED && !*facts->haproxy.id;
+    return facts->pacemaker == FACTS_RESPONDED && !*facts->haproxy.id && !facts->wants_gate_only;
 }
 
 bool facts_node_is_synchronous(const struct facts *facts, const struct facts_node *node)
@@ -117,7 +126,7 @@ static enum synchronous_state requested_state(const struct facts *facts)
         return SYNCHRONOUS_UNKNOWN;
     if (any_node(facts, has_refused))
         return SYNCHRONOUS_REFUSED;
-    if (facts_lack_haproxy(facts))
+    if (facts_gate_is_unused(facts))
         return SYNCHRONOUS_NO_HAPROXY;
     if (!primary)
         return SYNCHRONOUS_BLOCKED;

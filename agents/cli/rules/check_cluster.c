@@ -380,7 +380,6 @@ const struct cluster_check cluster_checks[] = {
     {"the replicas run with the primary's users and settings", check_running_servers, nullptr},
     {"the default user is no administrator", check_default_user, knows_default_user},
     {"no client was seen to bypass redis-gate", check_direct_clients, has_synchronous_primary},
-    {"no Sentinel lets clients bypass redis-gate", check_sentinel_bypass, has_synchronous_primary},
     {"every quorum has all acknowledged writes", check_synchronous_layout, has_synchronous_primary},
     {},
 };

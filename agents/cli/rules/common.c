@@ -163,7 +163,8 @@ void set_context(const struct facts *facts, struct findings *findings)
 {
     const struct facts_node *primary = facts_active_primary(facts);
     size_t replicas = facts_count_replicas(facts);
-    const struct gate_status *gate = facts_lack_haproxy(facts) ? nullptr : facts_active_gate(facts);
+    const struct gate_status *gate =
+        facts_gate_is_unused(facts) ? nullptr : facts_active_gate(facts);
 
     set(findings, "resource", facts->resource);
     set(findings, "selector", facts->is_one_of_several ? facts->resource : "");
@@ -177,6 +178,7 @@ void set_context(const struct facts *facts, struct findings *findings)
     set(findings, "linked", format_integer((int64_t)facts_count_linked(facts)));
     set(findings, "replicas", replicas ? format_integer((int64_t)replicas) : "");
     set(findings, "gate_port", gate ? format_integer(gate->port) : "");
+    set(findings, "gate_only", finding_flag(facts->wants_gate_only));
     if (primary) {
         const char *successors =
             is_failover_possible(facts) ? list_nodes(facts, can_take_over) : "";

@@ -121,8 +121,8 @@ struct finding *report_haproxy_outage(const struct facts *facts, const struct fa
 /* ---- synchronous.c ---- */
 
 rule_fn rule_primary_gate, rule_synchronous;
-rule_fn check_direct_clients, check_sentinel_bypass, check_synchronous_layout;
-node_rule_fn rule_durability, rule_replica_gate, check_gate_ports;
+rule_fn check_direct_clients, check_synchronous_layout;
+node_rule_fn rule_durability, rule_replica_gate, rule_gate_only, check_gate_ports;
 
 /* Returns true if there is a primary, and synchronous mode is requested and not refused. */
 bool has_synchronous_primary(const struct facts *facts);

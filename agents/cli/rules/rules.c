@@ -20,7 +20,7 @@ static node_rule_fn *const node_rules[] = {
     rule_acl,           rule_config_drift, rule_differences,  rule_haproxy,
     rule_sentinel,      rule_durability,   rule_replica_gate, rule_lost_files,
     rule_out_of_memory, rule_storage,      rule_not_set_up,   rule_failing_repairs,
-    rule_memory_stall,
+    rule_memory_stall,  rule_gate_only,
 };
 
 static node_rule_fn *const proxy_rules[] = {

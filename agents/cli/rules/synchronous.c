@@ -5,6 +5,8 @@
  */
 #include "agents/cli/rules/private.h"
 
+#include "lib/ha/redis_resource/messages/dataset.h"
+#include <string.h>
 #include <sys/param.h>
 
 #define LONG_SYNC_MS 1000 /* The text of FINDING_SYNCHRONOUS_STALLED repeats this. */
@@ -44,8 +46,11 @@ static void report_missing_replicas(const struct facts *facts, size_t confirming
 
 static struct finding *report_failed_gate(const struct facts_node *node, struct findings *findings)
 {
-    return findings_add(findings, FINDING_GATE_FAILED, node->name, "problem",
-                        node->redis.gate.problem);
+    const struct gate_status *gate = &node->redis.gate;
+
+    return findings_add(findings, FINDING_GATE_FAILED, node->name, "problem", gate->problem,
+                        gate->passes_through ? "passes_through" : "holds_replies",
+                        finding_flag(true));
 }
 
 static bool has_long_sync(const struct facts *facts, const struct facts_node *node)
@@ -69,7 +74,7 @@ void rule_primary_gate(const struct facts *facts, struct findings *findings)
             report_missing_replicas(facts, count_confirming(facts), nullptr, findings);
         return;
     }
-    if (gate->state == GATE_OFF || gate->state == GATE_REFUSED || facts_lack_haproxy(facts))
+    if (gate->state == GATE_OFF || gate->state == GATE_REFUSED || facts_gate_is_unused(facts))
         return;
     if (primary->redis.lacks_aof)
         findings_add(findings, FINDING_PRIMARY_NOT_ON_DISK, primary->name);
@@ -134,6 +139,20 @@ void rule_replica_gate(const struct facts *facts, const struct facts_node *node,
         report_uncounted_replica(node, findings);
 }
 
+void rule_gate_only(const struct facts *facts, const struct facts_node *node,
+                    struct findings *findings)
+{
+    const struct gate_status *gate = facts_gate(node);
+
+    if (!facts->wants_gate_only || !gate || !report_has_dataset(&node->redis))
+        return;
+    if (gate->passes_through && *gate->problem)
+        report_failed_gate(node, findings);
+    if (!gate->is_filtered)
+        findings_add(findings, FINDING_PORT_UNFILTERED, node->name, "error",
+                     gate->filter_error ? strerror(gate->filter_error) : "");
+}
+
 /* A replica that the gate cannot query looks healthy, but confirms nothing. */
 static void report_unqueried_replica(const struct facts *facts, struct findings *findings)
 {
@@ -167,6 +186,13 @@ static void report_blocked_ports(const struct facts *facts, struct findings *fin
     }
 }
 
+static void report_ungated_sentinel(const struct facts *facts, struct findings *findings)
+{
+    if (!facts->wants_gate_only && *facts->sentinel.id && !facts->sentinel.disabled)
+        findings_add(findings, FINDING_SENTINEL_BYPASSES_GATE, nullptr, "port",
+                     format_integer(facts_gate_port(facts)));
+}
+
 /* Reports each HAProxy that keeps the mode from taking effect. Returns false if there is none. */
 static bool report_own_backends(const struct facts *facts, struct findings *findings)
 {
@@ -187,6 +213,7 @@ void rule_synchronous(const struct facts *facts, struct findings *findings)
     switch (facts_synchronous(facts)) {
     case SYNCHRONOUS_ON:
         report_blocked_ports(facts, findings);
+        report_ungated_sentinel(facts, findings);
         report_unqueried_replica(facts, findings);
         break;
     case SYNCHRONOUS_TURNING_ON:
@@ -230,19 +257,17 @@ bool has_synchronous_primary(const struct facts *facts)
 void check_direct_clients(const struct facts *facts, struct findings *findings)
 {
     const struct facts_node *primary = facts_primary(facts);
-    int64_t count = facts_selfcheck(primary)->direct_count;
+    const struct selfcheck *check = facts_selfcheck(primary);
+    /* With gate_only, what is left runs on a node, and no parameter can stop it. */
+    bool has_remedy = check->direct_writers > 0 && !facts->wants_gate_only;
 
-    if (count < 0)
+    if (check->direct_count < 0)
         findings_add(findings, FINDING_GATE_BYPASS_UNKNOWN, primary->name);
-    else if (count > 0)
-        findings_add(findings, FINDING_GATE_BYPASSED, primary->name, "count", format_integer(count),
-                     "addresses", facts_selfcheck(primary)->direct_addresses);
-}
-
-void check_sentinel_bypass(const struct facts *facts, struct findings *findings)
-{
-    if (*facts->sentinel.id && !facts->sentinel.disabled)
-        findings_add(findings, FINDING_SENTINEL_BYPASSES_GATE, nullptr);
+    else if (check->direct_count > 0)
+        findings_add(findings, has_remedy ? FINDING_DIRECT_WRITERS : FINDING_GATE_BYPASSED,
+                     primary->name, "count", format_integer(check->direct_count), "addresses",
+                     check->direct_addresses, "writers", format_integer(check->direct_writers),
+                     "port", format_integer(facts_gate_port(facts)));
 }
 
 /* Reports a layout in which the nodes that need not have a write are a quorum by themselves. */

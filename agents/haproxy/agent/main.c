@@ -90,7 +90,8 @@ static void ensure_helper(const struct haproxy_server *server)
 /* Deletes the attributes of haproxy-watch, which describe a running HAProxy. */
 static void delete_routing_attributes(const struct ocf_context *context)
 {
-    static const char *const suffixes[] = {GATED_ATTRIBUTE, OWN_BACKENDS_ATTRIBUTE};
+    static const char *const suffixes[] = {GATED_ATTRIBUTE, GATED_READS_ATTRIBUTE,
+                                           OWN_BACKENDS_ATTRIBUTE};
 
     for (size_t i = 0; context->in_cluster && i < ARRAY_SIZE(suffixes); i++) {
         cleanup_free char *name = xasprintf("%s%s", context->instance, suffixes[i]);

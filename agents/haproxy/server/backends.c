@@ -47,7 +47,8 @@ struct backend_target backend_target(const struct backend *backend, const struct
                                      const struct route_server *server)
 {
     bool is_primary = server == route_primary(route);
-    struct backend_target target = {.port = server->port, .is_enabled = true};
+    struct backend_target target = {
+        .port = server->port, .check_port = server->port, .is_enabled = true};
 
     if (backend->kind == BACKEND_REPLICAS)
         target.is_enabled = !is_primary && !server->is_stale;
@@ -59,6 +60,9 @@ struct backend_target backend_target(const struct backend *backend, const struct
     }
     if (backend->kind == BACKEND_PRIMARY && route->gate_port)
         target.port = route->gate_port;
+    /* The route does not show that a replica's gate has failed. */
+    if (backend->kind == BACKEND_REPLICAS && route_gates_readers(route))
+        target.port = target.check_port = route->gate_port;
     return target;
 }
 
@@ -266,7 +270,7 @@ static void format_backend(const struct backend *backend, const struct route *ro
         if (name)
             strlist_add(lines,
                         xasprintf("    server %s %s:%d check port %d%s%s\n", name, server->host,
-                                  target.port, server->port, target.max_clients ? limit : "",
+                                  target.port, target.check_port, target.max_clients ? limit : "",
                                   target.is_enabled ? "" : " disabled"));
     }
     /* A primary can use this server until a reload has given it one of its own. */

@@ -22,7 +22,7 @@
 
 enum backend_kind {
     BACKEND_PRIMARY,  /* `primary-of`: only the primary, through its gate in synchronous mode. */
-    BACKEND_REPLICAS, /* `replicas-of`: the replicas that are not stale. */
+    BACKEND_REPLICAS, /* `replicas-of`: the replicas that are not stale, or their gates. */
     BACKEND_HEALTH,   /* `health-of`: checks the primary, and rejects clients. */
 };
 
@@ -48,7 +48,8 @@ struct backends {
 
 /* What a server of a generated backend must look like in HAProxy. */
 struct backend_target {
-    int port;        /* The port for clients. Health checks always use that of Redis. */
+    int port;        /* The port for clients. */
+    int check_port;  /* The port for health checks. */
     int max_clients; /* Its maxconn, or 0 to leave that as it is. */
     bool is_enabled;
 };

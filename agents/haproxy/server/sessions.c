@@ -244,7 +244,7 @@ static int reset_worker(pid_t worker, const struct route *route, const char *fin
         bool may_be_primary = primary ? s == primary : !route->is_standby;
         bool is_stale = !may_be_primary && s->is_stale && !str_eq(s->node, finishing);
 
-        if (is_stale || (may_be_primary && route->gate_port))
+        if (is_stale || (may_be_primary && route->gate_port) || route_gates_readers(route))
             rc = reset_peer(worker, s->host, s->port);
         if (!rc && is_stale && route->gate_port)
             rc = reset_peer(worker, s->host, route->gate_port);

@@ -92,14 +92,14 @@ static void limit_clients(struct plan *plan, const struct haproxy_row *row, int 
 }
 
 static void readdress(struct plan *plan, const struct haproxy_row *row,
-                      const struct route_server *server, int port)
+                      const struct route_server *server, const struct backend_target *target)
 {
     cleanup_free char *name = haproxy_row_name(row);
 
     disable(plan, row, true);
     strlist_add(&plan->readdress,
                 xasprintf("set server %s check-port %d;set server %s addr %s port %d;", name,
-                          server->port, name, server->host, port));
+                          target->check_port, name, server->host, target->port));
 }
 
 /*
@@ -164,7 +164,7 @@ static void plan_server(struct plan *plan, const struct haproxy_row *row,
         plan_check(plan, row, route,
                    backend->kind == BACKEND_REPLICAS || server == route_primary(route));
     if (server && !haproxy_row_has_address(row, server->host, target.port))
-        readdress(plan, row, server, target.port);
+        readdress(plan, row, server, &target);
     else if (target.is_enabled)
         enable(plan, row, backend->kind == BACKEND_PRIMARY);
     else if (!is_kept)

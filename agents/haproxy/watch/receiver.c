@@ -10,6 +10,7 @@
 #include "lib/base/log.h"
 #include "lib/base/str.h"
 #include "lib/corosync/cpg_group.h"
+#include "lib/ha/routing/address_announcer.h"
 #include "lib/ha/routing/relay.h"
 #include <string.h>
 #include <sys/param.h>
@@ -21,6 +22,7 @@ constexpr int FINISH_MS = 10000;
 struct receiver {
     struct attr_manager *attributes;
     struct cpg_group *group;
+    struct address_announcer *announcer;
     struct loop_timer *timer;
     struct worker *worker;
     int64_t changed_ms; /* When a route last changed. */
@@ -72,18 +74,22 @@ static void publish_list(const struct receiver *receiver, const char *suffix,
 static void report_pass(struct receiver *receiver)
 {
     const struct writer *writer = &receiver->writer;
-    cleanup_strlist struct strlist gated = {}, own = {};
+    cleanup_strlist struct strlist gated = {}, gated_reads = {}, own = {};
 
     for (size_t i = 0; i < writer->routes.count; i++) {
         const struct writer_resource *result = &writer->resource[i];
 
         send_receipt(receiver, i);
-        if (result->is_gated && !route_table_is_abandoned(&receiver->routes, i, clock_ms()))
+        if (result->is_gated && !route_table_is_abandoned(&receiver->routes, i, clock_ms())) {
             strlist_add(&gated, xstrdup(result->applied.resource));
+            if (route_gates_readers(&writer->routes.route[i]))
+                strlist_add(&gated_reads, xstrdup(result->applied.resource));
+        }
         if (*result->own_backend)
             strlist_add(&own, xasprintf("%s:%s", result->applied.resource, result->own_backend));
     }
     publish_list(receiver, GATED_ATTRIBUTE, &gated);
+    publish_list(receiver, GATED_READS_ATTRIBUTE, &gated_reads);
     publish_list(receiver, OWN_BACKENDS_ATTRIBUTE, &own);
 }
 
@@ -206,12 +212,20 @@ static void repeat_receipts(void *data)
 
     for (size_t i = 0; i < receiver->routes.count; i++)
         receiver->resource[i].is_receipt_sent = false;
+    address_announcer_repeat(receiver->announcer);
     start_pass(receiver);
 }
 
 static void on_membership(void *data, const uint32_t *nodes, size_t count)
 {
     repeat_receipts(data);
+}
+
+static int send_addresses(void *data, const char *text)
+{
+    const struct receiver *receiver = data;
+
+    return cpg_group_send(receiver->group, text, strlen(text));
 }
 
 bool receiver_needs_reload(const struct receiver *receiver)
@@ -241,6 +255,7 @@ struct receiver *receiver_open(struct loop *loop, const struct ocf_context *cont
     receiver->writer.params = params;
     receiver->worker = worker_new(loop, receiver);
     receiver->timer = loop_timer_new(loop, start_pass, receiver);
+    receiver->announcer = address_announcer_open(loop, send_addresses, receiver);
     receiver->group = cpg_group_open(loop, HELPER_CPG_GROUP, &events, receiver);
     relay_listen(loop, context->run_dir, on_relayed, receiver);
     on_news(receiver);

@@ -77,6 +77,10 @@ static void add_base_options(const struct redis_server *server, struct strlist *
     if (server->mode == REDIS_MODE_PROMOTABLE &&
         str_is_empty(redis_conf_value(server->conf, "replica-announce-ip")))
         strlist_append(command, "--replica-announce-ip", server->address, nullptr);
+    if (server->mode == REDIS_MODE_PROMOTABLE && server->params->gate_only) {
+        strlist_append(command, "--replica-announce-port", nullptr);
+        strlist_add(command, xasprintf("%d", gate_port_of(server)));
+    }
 }
 
 static void add_role_options(const struct redis_server *server, struct strlist *command)

@@ -10,6 +10,7 @@
 #include "lib/base/log.h"
 #include "lib/base/socket.h"
 #include "lib/base/str.h"
+#include "lib/ha/redis_resource/messages/gate_control.h"
 #include "lib/process/child.h"
 #include "lib/process/connections.h"
 #include "lib/process/ports.h"
@@ -22,7 +23,6 @@
 #include <string.h>
 #include <sys/resource.h>
 
-constexpr int FIRST_ADDRESS = 5;  /* The index in argv. */
 constexpr int LISTENERS_MAX = 17; /* Redis binds up to 16 addresses, and one is the Unix socket. */
 /* Apart from the listeners, these are not available to clients. */
 constexpr int OWN_DESCRIPTORS = 36;
@@ -176,7 +176,7 @@ static int add_listener(struct gate *gate, int fd, const char *name, evconnliste
 
 static int open_listeners(struct gate *gate, char **argv)
 {
-    for (char **host = argv + FIRST_ADDRESS; *host; host++) {
+    for (char **host = argv + GATE_FIRST_ADDRESS; *host; host++) {
         int rc = add_listener(gate, port_bind_shared(*host, gate->port), *host, on_client);
 
         if (rc)
@@ -243,9 +243,9 @@ static void serve(struct gate *gate)
     gate->relay = gate_relay_open(gate->base, &gate->barrier, clients_max, connect_to_server,
                                   divert_gate, gate);
     gate->writer = gate_writer_open(gate->base, &gate->barrier.orders, STDIN_FILENO);
-    /* The clients of a replica are not relayed, and so use only one of their two descriptors. */
-    gate->responder =
-        gate_responder_open(gate->base, &gate->barrier.orders, gate->writer, clients_max);
+    /* A client that is not relayed uses only one of its two descriptors. */
+    gate->responder = gate_responder_open(gate->base, &gate->barrier.orders, gate->writer,
+                                          gate_relay_spare(clients_max));
     gate->poller = gate_poller_open(gate->base, &gate->barrier, gate->relay, gate->writer);
     while (event_base_loop(gate->base, EVLOOP_ONCE) == 0 && !event_base_got_break(gate->base)) {
         if (!update(gate))
@@ -262,7 +262,7 @@ static bool parse_arguments(int argc, char **argv, struct privileges *user, int 
 {
     int64_t uid, gid, number;
 
-    if (argc <= FIRST_ADDRESS || argc - FIRST_ADDRESS >= LISTENERS_MAX)
+    if (argc <= GATE_FIRST_ADDRESS || argc - GATE_FIRST_ADDRESS >= LISTENERS_MAX)
         return false;
     if (parse_int64(argv[2], 1, UINT32_MAX - 1, &uid) ||
         parse_int64(argv[3], 0, UINT32_MAX - 1, &gid))

@@ -44,7 +44,7 @@ struct gate_poller {
     struct server local, replica[BARRIER_REPLICAS_MAX];
     uint64_t activity;        /* The relay's activity at the last update. */
     int64_t refused_since_us; /* When the local server began to refuse us, or 0. */
-    bool is_server_down;
+    bool is_configured, is_server_down;
     int server_pid; /* The last one that was known, or 0. */
 };
 
@@ -279,9 +279,11 @@ static void apply_orders(struct gate_poller *poller, const struct gate_settings 
         .is_durable = values->is_durable,
         .has_abandoned_aof = values->has_abandoned_aof,
         .awaits_work = values->awaits_work,
+        .closes_readers = values->closes_readers,
         .required = values->required,
         .on_disk = values->on_disk,
     };
+    bool had_readers = poller->barrier->has_read_session;
 
     snprintf(orders.replid, sizeof(orders.replid), "%s", values->replid);
     if (orders.epoch > poller->barrier->orders.epoch) {
@@ -290,7 +292,8 @@ static void apply_orders(struct gate_poller *poller, const struct gate_settings 
             disconnect_from(&poller->replica[i]);
     }
     if (barrier_configure(poller->barrier, &orders)) {
-        log_notice("closing all clients: the epoch has ended");
+        log_notice("closing all clients: %s",
+                   had_readers ? "the replica is stale" : "the epoch has ended");
         gate_relay_update(poller->relay);
         gate_relay_disconnect_all(poller->relay);
     }
@@ -304,7 +307,12 @@ void gate_poller_configure(struct gate_poller *poller, const struct gate_setting
     *settings = (struct strlist){};
 
     set_process(poller, values->server_pid);
-    apply_orders(poller, values);
+    /* A gate never changes its kind, so no request can make one stop holding replies. */
+    if (values->passes_through && !poller->is_configured)
+        barrier_pass_through(poller->barrier);
+    poller->is_configured = true;
+    if (!poller->barrier->passes_through)
+        apply_orders(poller, values);
     set_address(&poller->local, values->server);
     for (size_t i = 0; i < BARRIER_REPLICAS_MAX; i++) {
         set_address(&poller->replica[i], values->replica[i]);
@@ -343,6 +351,7 @@ void gate_poller_describe(const struct gate_poller *poller, struct gate_status *
         snprintf(status->problem, sizeof(status->problem), "cannot query %s: %.98s", server->host,
                  server->query.problem);
     status->state = current_state(poller);
+    status->passes_through = poller->barrier->passes_through;
     status->required = (uint32_t)poller->barrier->orders.required;
     status->ended = poller->barrier->orders.ended;
     status->released_epoch = poller->barrier->released_epoch;

@@ -63,6 +63,7 @@ static void handle_info(struct query *query, const char *text)
     }
     position.is_primary = info.role == REDIS_ROLE_PRIMARY;
     position.is_linked = info.role == REDIS_ROLE_REPLICA && info.link_up;
+    position.is_read_only = info.role == REDIS_ROLE_REPLICA && info.is_read_only;
     position.offset = redis_info_offset(&info);
     position.has_aof = info.aof_enabled;
     position.has_aof_error = info.aof_enabled && str_eq(info.aof_write_status, "err");
@@ -73,6 +74,7 @@ static void handle_info(struct query *query, const char *text)
     position.aof_base_size = info.aof_base_size;
     position.changes = info.changes;
     memcpy(position.replid, info.replid, sizeof(position.replid));
+    memcpy(position.previous_replid, info.replid2, sizeof(position.previous_replid));
     query->problem[0] = '\0';
     query->done(query->data, 0, &position);
 }

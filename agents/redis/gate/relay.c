@@ -56,8 +56,9 @@ struct client {
     struct client_list *list;
     struct gate_relay *relay;
     int fd, server_fd; /* The latter is -1 unless the client is connected. */
-    int64_t accepted_us;
-    struct event *first_input; /* This exists only while the client waits for a session. */
+    int64_t waiting_since_us;
+    struct event *first_input; /* This exists only while the client is silent. */
+    uint64_t admission;        /* The first query after its first input, or 0. */
     struct stream requests, replies;
     /* The older hold keeps its ticket, so that a steady flow of replies cannot postpone it. */
     struct hold holds[2];
@@ -71,8 +72,10 @@ struct gate_relay {
     gate_connect_fn connect;
     gate_divert_fn divert;
     void *data;
+    struct client_list silent; /* These may yet turn out to be other gates. */
     struct client_list waiting, connected, closing;
     size_t clients, clients_max;
+    size_t relayed;                    /* The clients that have been connected to the server. */
     struct hold_list holds;            /* In the order of their tickets. */
     struct hold_list unconfirmed;      /* Likewise. */
     size_t senders, unconfirmed_bytes; /* The length of that list, and the sum of its bytes. */
@@ -292,6 +295,7 @@ static void client_close(struct client *client)
 {
     abandon_holds(client);
     uncount_requests(client);
+    client->relay->relayed -= client->requests.buffer != nullptr;
     stream_close(client->relay, &client->requests);
     stream_close(client->relay, &client->replies);
     cleanup_closep(&client->server_fd);
@@ -392,6 +396,7 @@ static void client_connect(struct client *client)
     (void)setsockopt(client->server_fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
     stream_open(client, &client->requests, client->fd, client->server_fd, on_request);
     stream_open(client, &client->replies, client->server_fd, client->fd, on_reply);
+    relay->relayed++;
     client_move(client, &relay->connected);
     client_pump(client);
 }
@@ -432,6 +437,7 @@ struct gate_relay *gate_relay_open(struct event_base *base, struct barrier *barr
                                  .data = data,
                                  .clients_max = clients_max,
                                  .narrowed_window = SIZE_MAX};
+    TAILQ_INIT(&relay->silent);
     TAILQ_INIT(&relay->waiting);
     TAILQ_INIT(&relay->connected);
     TAILQ_INIT(&relay->closing);
@@ -442,35 +448,52 @@ struct gate_relay *gate_relay_open(struct event_base *base, struct barrier *barr
 
 void gate_relay_close(struct gate_relay *relay)
 {
+    for_each_client(&relay->silent, client_close);
     for_each_client(&relay->waiting, client_close);
     for_each_client(&relay->connected, client_close);
     for_each_client(&relay->closing, client_close);
     free(relay);
 }
 
+static bool admits_at_once(const struct barrier *barrier)
+{
+    return barrier->has_session || barrier->passes_through;
+}
+
 static void on_first_input(evutil_socket_t fd, short what, void *data)
 {
     struct client *client = data;
+    struct gate_relay *relay = client->relay;
 
-    if (client->relay->divert(client->relay->data, fd))
+    if (relay->divert(relay->data, fd) || recv(fd, &(char){}, 1, MSG_PEEK) <= 0) {
         client_close(client);
+        return;
+    }
+    client->admission = barrier_next_ticket(relay->barrier);
+    client->waiting_since_us = clock_us();
+    client_move(client, &relay->waiting);
+    relay->activity++;
 }
 
 void gate_relay_add(struct gate_relay *relay, int client_fd)
 {
     struct client *client;
 
+    if (relay->clients >= relay->clients_max && !TAILQ_EMPTY(&relay->silent))
+        client_close(TAILQ_FIRST(&relay->silent));
     if (relay->clients >= relay->clients_max) {
         close(client_fd);
         return;
     }
     client = xcalloc(1, sizeof(*client));
     *client = (struct client){
-        .relay = relay, .fd = client_fd, .server_fd = -1, .accepted_us = clock_us()};
+        .relay = relay, .fd = client_fd, .server_fd = -1, .waiting_since_us = clock_us()};
     relay->clients++;
-    client_move(client, &relay->waiting);
-    if (relay->barrier->has_session)
+    if (admits_at_once(relay->barrier)) {
+        client_move(client, &relay->waiting);
         return;
+    }
+    client_move(client, &relay->silent);
     client->first_input = event_new(relay->base, client_fd, EV_READ, on_first_input, client);
     if (!client->first_input)
         abort();
@@ -482,14 +505,24 @@ bool gate_relay_has_waiting_clients(const struct gate_relay *relay)
     return !TAILQ_EMPTY(&relay->waiting);
 }
 
+/*
+ * Only a new query makes a client a reader. It may have come because of a promotion that the gate
+ * has yet to notice, and would then be closed with its first write unanswered.
+ */
 static void admit_or_close(struct client *client)
 {
-    const struct barrier *barrier = client->relay->barrier;
+    const struct gate_relay *relay = client->relay;
+    const struct barrier *barrier = relay->barrier;
+    bool has_room = relay->relayed < relay->clients_max - gate_relay_spare(relay->clients_max);
+    bool is_reader = client->admission && client->admission <= barrier->as_replica;
+    int64_t limit_us = barrier->has_read_session ? BARRIER_WORK_US : BARRIER_LIMIT_US;
 
-    if (barrier->is_stalled || clock_us() - client->accepted_us >= BARRIER_LIMIT_US)
+    if (barrier->is_stalled || clock_us() - client->waiting_since_us >= limit_us)
         client_close(client);
-    else if (barrier->has_session)
+    else if (admits_at_once(barrier) || (is_reader && barrier->has_read_session && has_room))
         client_connect(client);
+    else if (is_reader)
+        client_close(client);
 }
 
 static void confirm_requests(struct client *client)
@@ -518,6 +551,8 @@ void gate_relay_update(struct gate_relay *relay)
     if (relay->barrier->is_stalled)
         gate_relay_disconnect_all(relay);
     for_each_client(&relay->waiting, admit_or_close);
+    if (!relay->barrier->has_read_session)
+        for_each_client(&relay->silent, admit_or_close);
 }
 
 void gate_relay_disconnect_all(struct gate_relay *relay)

@@ -18,6 +18,12 @@ typedef int (*gate_connect_fn)(void *data, int client_fd);
 /* Returns true if the first input on a socket shows that it is no client's. It is then closed. */
 typedef bool (*gate_divert_fn)(void *data, int fd);
 
+/* Returns the places that readers leave free, so that the primary's gate can always connect. */
+static inline size_t gate_relay_spare(size_t clients_max)
+{
+    return clients_max / 8;
+}
+
 /* `base` and `barrier` must outlive the relay. Further clients beyond `clients_max` are closed. */
 struct gate_relay *gate_relay_open(struct event_base *base, struct barrier *barrier,
                                    size_t clients_max, gate_connect_fn connect,
@@ -26,9 +32,11 @@ void gate_relay_close(struct gate_relay *relay);
 
 /*
  * Takes ownership of a client's non-blocking socket. The client waits up to BARRIER_LIMIT_US for a
- * session, because a promotion may not have been noticed yet. It can be diverted only in that time.
+ * session, because a promotion may not have been noticed yet. On a replica, it is connected or
+ * diverted when it first sends something.
  */
 void gate_relay_add(struct gate_relay *relay, int client_fd);
+/* Returns true if a client's request waits for a query of the server. */
 bool gate_relay_has_waiting_clients(const struct gate_relay *relay);
 
 /* Sends the replies that have been released, and admits or closes waiting clients. */

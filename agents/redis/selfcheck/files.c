@@ -44,6 +44,8 @@ static bool is_set_by_cluster(const struct redis_server *server, const char *nam
         return redis_data_uses_aof(server);
     if (is_one_of(name, "masteruser", "masterauth"))
         return params->auth_file || params->upstream;
+    if (str_eq(name, "replica-announce-port"))
+        return params->gate_only;
     if (str_eq(name, "repl-timeout"))
         return params->upstream;
     if (is_one_of(name, "tls-replication", "port"))

@@ -94,14 +94,32 @@ static const char *direct_address(const struct client_entry *client,
     return text_format("%s", host);
 }
 
+/* Returns true if a command is known to write nothing. *verdicts has those asked about before. */
+static bool only_reads(const struct client_entry *entry, struct redis_client *client,
+                       struct deadline deadline, struct strlist *verdicts)
+{
+    static const char *const monitoring[] = {"cluster", "command", "latency", "memory",
+                                             "monitor", "select",  "slowlog", nullptr};
+    cleanup_strlist struct strlist reply = {};
+
+    if (str_is_one_of(entry->command, monitoring) || client_has_cluster_command(entry))
+        return !str_eq(entry->command, "setrange") && !str_eq(entry->command, "multi");
+    if (!strlist_lookup(verdicts, entry->command)) {
+        (void)redis_command_args(client, deadline, &reply, "COMMAND", "INFO", entry->command);
+        strlist_add_value(verdicts, entry->command,
+                          strlist_contains(&reply, "readonly") ? "reads" : "writes");
+    }
+    return str_eq(strlist_lookup(verdicts, entry->command), "reads");
+}
+
 void report_direct_clients(const struct redis_server *server, struct redis_client *client,
                            struct deadline deadline)
 {
     cleanup_free struct local_clients *local = xcalloc(1, sizeof(*local));
-    cleanup_strlist struct strlist reply = {}, addresses = {};
+    cleanup_strlist struct strlist reply = {}, addresses = {}, verdicts = {};
     struct client_entry entry;
     struct report report;
-    int64_t count = 0;
+    int64_t count = 0, writers = 0;
 
     if (report_query(server->context->instance, REPORT_NOW, deadline, &report) < 0)
         return;
@@ -115,10 +133,12 @@ void report_direct_clients(const struct redis_server *server, struct redis_clien
         if (!address)
             continue;
         count++;
+        writers += !only_reads(&entry, client, deadline, &verdicts);
         if (addresses.count <= ADDRESSES_MAX && !strlist_contains(&addresses, address))
             strlist_add(&addresses, xstrdup(addresses.count < ADDRESSES_MAX ? address : "others"));
     }
     SELFCHECK_PRINT(direct_addresses, format_list(&addresses));
+    SELFCHECK_PRINT(direct_writers, writers);
     SELFCHECK_PRINT(direct_count, count);
 }
 

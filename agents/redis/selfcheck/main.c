@@ -254,10 +254,11 @@ static void report_running_server(const struct redis_server *server, bool is_bac
     SELFCHECK_PRINT(drift_reason, state->drift_reason);
     SELFCHECK_PRINT(permission_reason,
                     text_own(redis_missing_permission(server, deadline_in(RESPONSE_MS))));
-    /* Listing thousands of clients delays all clients, and can only lead to a warning. */
-    if (is_background)
+    if (!is_background)
+        report_default_user(client);
+    /* Listing thousands of clients delays all, and with gate_only can only lead to a warning. */
+    if (is_background && server->params->gate_only)
         return;
-    report_default_user(client);
     if (server->params->synchronous && info.role != REDIS_ROLE_REPLICA)
         report_direct_clients(server, client, deadline_in(RESPONSE_MS));
 }

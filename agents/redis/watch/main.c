@@ -21,6 +21,8 @@
 #include "agents/redis/watch/cluster/ticks.h"
 #include "agents/redis/watch/core/node_map.h"
 #include "agents/redis/watch/gate/mode.h"
+#include "agents/redis/watch/gate/port_filter.h"
+#include "agents/redis/watch/gate/replica_port.h"
 #include "agents/redis/watch/monitor/certificates.h"
 #include "agents/redis/watch/monitor/comparison.h"
 #include "agents/redis/watch/monitor/poller.h"
@@ -145,6 +147,8 @@ static void pass_on_requests(struct history *history, struct protocol *machine)
 static void update_after_effects(struct watch *watch)
 {
     upstream_update(watch->upstream);
+    port_filter_update(watch->port_filter);
+    replica_port_update(watch->replica_port);
     gate_mode_update(watch->gate_mode);
     drain_update(watch->drain);
     route_publisher_update(watch->route_publisher);
@@ -230,6 +234,8 @@ static void open_server_modules(struct watch *watch)
     watch->drain = drain_open(watch);
     watch->upstream = upstream_open(watch);
     watch->lost_nodes = lost_nodes_open(watch);
+    watch->port_filter = port_filter_open(watch);
+    watch->replica_port = replica_port_open(watch);
 }
 
 /*

@@ -126,7 +126,7 @@ static enum ocf_exit replace_sentinel(struct sentinel_server *server,
     if (!*server->self.id)
         stop_feed(server);
     rc = sentinel_write_config(server, redis, config);
-    sentinel_applied_set_tls(server->context->run_dir, redis->uses_tls);
+    sentinel_applied_set_started(server->context->run_dir, redis->uses_tls);
     if (rc)
         return rc;
     rc = sentinel_launch(server, &client);
@@ -186,8 +186,9 @@ static enum ocf_exit check_quorum(const struct sentinel_server *server, struct r
                     redis_client_failure(client, rc));
 }
 
+/* Sets *has_name to false if sentinel-feed keeps Sentinel from naming a primary. */
 static enum ocf_exit check_health(const struct sentinel_server *server,
-                                  const struct sentinel_redis *redis)
+                                  const struct sentinel_redis *redis, bool *has_name)
 {
     const struct ocf_context *context = server->context;
     cleanup_redis_client struct redis_client *client = nullptr;
@@ -195,6 +196,13 @@ static enum ocf_exit check_health(const struct sentinel_server *server,
     struct sentinel_entry primary = {.port = 0};
     int rc = query_primary(server, &client, &primary, &problem);
 
+    *has_name = !(rc == -EREMOTEIO && strstr(problem, "No such master") &&
+                  sentinel_applied_was_removed(context->run_dir));
+    if (!*has_name) {
+        if (!context->is_probe && context->params_valid)
+            ensure_feed(server);
+        return OCF_SUCCESS;
+    }
     if (rc == -EUSERS)
         return ocf_fail(OCF_DEGRADED, "Sentinel has reached its connection limit: %s", problem);
     if (rc && proc_awaits_disk(&server->process))
@@ -286,6 +294,15 @@ static enum ocf_exit restart_sentinel(struct sentinel_server *server,
     return rc;
 }
 
+/* Settings such as notification-script are lost with the name, and only a start can apply them. */
+static enum ocf_exit restore_config(struct sentinel_server *server,
+                                    const struct sentinel_redis *redis)
+{
+    log_notice("Restarting Sentinel to apply %s again", server->params->config);
+    wait_for_restart_slot(server);
+    return restart_sentinel(server, redis);
+}
+
 static enum ocf_exit apply_tls_changes(struct sentinel_server *server,
                                        const struct sentinel_redis *redis)
 {
@@ -310,6 +327,7 @@ static enum ocf_exit sentinel_monitor(const struct ocf_context *context, const v
     cleanup_free char *unusable = nullptr;
     enum proc_state state;
     enum ocf_exit rc;
+    bool has_name;
 
     sentinel_server_open(&server, context, params);
     state = server_recorded(context, &server.process);
@@ -328,11 +346,13 @@ static enum ocf_exit sentinel_monitor(const struct ocf_context *context, const v
     /* If the identity file was lost, we cannot log in to the running Sentinel. */
     if (!*server.self.id)
         return restart_sentinel(&server, &redis);
-    rc = check_health(&server, &redis);
+    rc = check_health(&server, &redis, &has_name);
     if (rc)
         return rc;
-    if (context->is_probe || !context->params_valid)
+    if (context->is_probe || !context->params_valid || !has_name)
         return OCF_SUCCESS;
+    if (server.params->config && sentinel_applied_was_removed(context->run_dir))
+        return restore_config(&server, &redis);
     return apply_tls_changes(&server, &redis);
 }
 

@@ -10,7 +10,8 @@
 struct sentinel_applied {
     char *settings; /* The values of the last SENTINEL SET, and the stamps of the credentials. */
     bool knows_tls;
-    bool uses_tls; /* Redis used TLS when Sentinel was started. */
+    bool uses_tls;    /* Redis used TLS when Sentinel was started. */
+    bool was_removed; /* sentinel-feed has had it forget master_name since. */
 };
 
 /* Returns the record, in which anything that is missing is 0 or NULL. The caller clears it. */
@@ -18,8 +19,11 @@ struct sentinel_applied sentinel_applied_read(const char *run_dir);
 void sentinel_applied_clear(struct sentinel_applied *record);
 #define cleanup_sentinel_applied __attribute__((cleanup(sentinel_applied_clear)))
 
+bool sentinel_applied_was_removed(const char *run_dir);
+
 /* These change one part of the record. A failure is logged. */
 void sentinel_applied_set_settings(const char *run_dir, const char *settings);
-void sentinel_applied_set_tls(const char *run_dir, bool uses_tls);
+void sentinel_applied_set_started(const char *run_dir, bool uses_tls);
+void sentinel_applied_set_removed(const char *run_dir);
 
 #endif

@@ -194,7 +194,7 @@ static void write_users(const struct sentinel_identity *self, FILE *out)
 static void write_hello_filter(const struct ocf_context *context, const char *name, FILE *out)
 {
     if (context->in_cluster && !context->is_remote)
-        fprintf(out, "sentinel rename-command %s SUBSCRIBE PSUBSCRIBE\n", name);
+        fprintf(out, "sentinel rename-command %s " SENTINEL_HELLO_FILTER "\n", name);
 }
 
 /* Returns true if the configuration has `sentinel announce-hostnames yes`. */

@@ -12,6 +12,7 @@
 #include "lib/ha/redis_resource/messages/report.h"
 #include "lib/ha/redis_resource/settings/state_files.h"
 #include "lib/ha/resource/helper.h"
+#include "lib/pacemaker/effective.h"
 #include "lib/process/interfaces.h"
 #include "lib/redis/tls.h"
 #include <errno.h>
@@ -117,13 +118,47 @@ void sentinel_redis_clear(struct sentinel_redis *redis)
     free(redis->file_stamps);
 }
 
-int64_t sentinel_derived_down_after_ms(const struct sentinel_server *server)
+/* Returns a parameter of the Redis resource, which the caller frees, or NULL. */
+static char *read_param(const struct sentinel_server *server, const char *name)
 {
     cleanup_free char *path = xasprintf(RHA_RUN_DIR "/redis/%s/watch.params", server->redis);
-    cleanup_free char *value = helper_params_value(path, "down_after");
+
+    return helper_params_value(path, name);
+}
+
+int64_t sentinel_derived_down_after_ms(const struct sentinel_server *server)
+{
+    cleanup_free char *value = read_param(server, "down_after");
     int64_t ms;
 
     return parse_int64(value, 2, INT32_MAX, &ms) == 0 ? ms / 2 : DOWN_AFTER_MS;
+}
+
+/* Does the same for a Redis that has not started yet. `part` selects an attribute of its VALUE. */
+static char *find_param(const struct sentinel_server *server, const char *name, const char *part)
+{
+    cleanup_free char *xpath =
+        xasprintf("//primitive[@id='%s']/param[@name='%s']/@%s", server->redis, name, part);
+    cleanup_strlist struct strlist values = {};
+    char *value = read_param(server, name);
+
+    if (value || !server->context->in_cluster)
+        return value;
+    (void)effective_values(xpath, server->context->deadline, &values);
+    return values.count ? xstrdup(values.item[0]) : nullptr;
+}
+
+static int announced_port(const struct sentinel_server *server, int server_port)
+{
+    cleanup_free char *gate_only = find_param(server, "gate_only", "boolean");
+    cleanup_free char *gate_port = nullptr;
+    int64_t port;
+
+    if (!str_eq(gate_only, "true"))
+        return server_port;
+    gate_port = find_param(server, "gate_port", "value");
+    return parse_int64(gate_port, 1, UINT16_MAX, &port) == 0 ? (int)port
+                                                             : server_port + GATE_PORT_OFFSET;
 }
 
 void sentinel_find_primary(const struct sentinel_server *server, const char *address,
@@ -138,17 +173,17 @@ void sentinel_find_primary(const struct sentinel_server *server, const char *add
     if (primary && *primary->host) {
         snprintf(node, 256, "%s", primary->name);
         snprintf(host, 256, "%s", primary->host);
-        *port = primary->port;
+        *port = announced_port(server, primary->port);
         return;
     }
     snprintf(node, 256, "%s", server->context->node ? server->context->node : "");
     if (read_endpoint(server, &saved)) {
         snprintf(host, 256, "%s", saved.address);
-        *port = saved.port;
+        *port = announced_port(server, saved.port);
         return;
     }
     snprintf(host, 256, "%s", address);
-    *port = REDIS_PORT;
+    *port = announced_port(server, REDIS_PORT);
 }
 
 bool sentinel_is_password_rejected(const struct sentinel_server *server,

@@ -51,6 +51,8 @@ extern const struct param sentinel_param_table[];
  */
 #define SENTINEL_NO_DEMOTION                                                                       \
     "rename-command SLAVEOF disabled-slaveof rename-command CONFIG disabled-config"
+/* This renaming makes it ignore the hello messages on the servers. file.c has the reason. */
+#define SENTINEL_HELLO_FILTER "SUBSCRIBE PSUBSCRIBE"
 
 /* This is generated at the first start on a node, and stored in a file that only root can read. */
 struct sentinel_identity {
@@ -134,7 +136,8 @@ void sentinel_redis_clear(struct sentinel_redis *redis);
 int64_t sentinel_derived_down_after_ms(const struct sentinel_server *server);
 /*
  * Finds the primary according to the local redis-watch. Falls back to this node's server, and then
- * to port 6379 at `address`. `node` receives the node's name, or "" if it is unknown.
+ * to port 6379 at `address`. With gate_only, *port is that of the gate. `node` receives the node's
+ * name, or "" if it is unknown.
  */
 void sentinel_find_primary(const struct sentinel_server *server, const char *address,
                            char node[NODE_NAME_SIZE], char host[HOST_SIZE], int *port);
@@ -180,6 +183,10 @@ enum ocf_exit sentinel_stop_foreign(const struct sentinel_server *server,
                                      const struct sentinel_redis *redis,
                                      struct redis_client *client, int other_sentinels,
                                      char **problem);
+/* Appends the command SENTINEL SET that it sends. The caller wipes the list. */
+void sentinel_format_settings(const struct sentinel_server *server,
+                              const struct sentinel_redis *redis, int other_sentinels,
+                              struct strlist *command);
 /* Returns true if sentinel_configure() is known to have applied these credentials. */
 bool sentinel_has_credentials(const struct sentinel_server *server,
                               const struct sentinel_redis *redis);

@@ -93,8 +93,8 @@ static int renew_file(const struct sentinel_server *server, struct redis_client 
     return send_command(client, &command, problem);
 }
 
-int sentinel_configure(const struct sentinel_server *server, const struct sentinel_redis *redis,
-                       struct redis_client *client, int other_sentinels, char **problem)
+/* Returns the options of SENTINEL SET that can change. The caller frees the text. */
+static char *format_values(const struct sentinel_server *server, int other_sentinels)
 {
     const struct sentinel_params *params = server->params;
     /* The minimum is 2, so that a Sentinel that has not found its peers yet cannot decide alone. */
@@ -102,28 +102,43 @@ int sentinel_configure(const struct sentinel_server *server, const struct sentin
     int64_t quorum = params->quorum ? params->quorum : majority;
     int64_t down_after_ms =
         params->down_after_ms ? params->down_after_ms : sentinel_derived_down_after_ms(server);
-    cleanup_free char *values =
-        xasprintf("quorum %" PRId64 " down-after-milliseconds %" PRId64, quorum, down_after_ms);
+
+    return xasprintf("quorum %" PRId64 " down-after-milliseconds %" PRId64, quorum, down_after_ms);
+}
+
+void sentinel_format_settings(const struct sentinel_server *server,
+                              const struct sentinel_redis *redis, int other_sentinels,
+                              struct strlist *command)
+{
+    cleanup_free char *values = format_values(server, other_sentinels);
+    cleanup_free char *set = xasprintf("SENTINEL SET %s failover-timeout " FAILOVER_TIMEOUT
+                                       " " SENTINEL_NO_DEMOTION " %s",
+                                       server->params->master_name, values);
+
+    strlist_split(set, command);
+    /* An empty name replaces that of a user who has been removed from the file. */
+    if (redis->credentials.username || redis->credentials.password)
+        strlist_add_pair(command, "auth-user",
+                         redis->credentials.username ? redis->credentials.username : "");
+    strlist_add_pair(command, "auth-pass", redis->credentials.password);
+}
+
+int sentinel_configure(const struct sentinel_server *server, const struct sentinel_redis *redis,
+                       struct redis_client *client, int other_sentinels, char **problem)
+{
+    cleanup_free char *values = format_values(server, other_sentinels);
     /* With the checksum, a running Sentinel gets the permissions of a new release too. */
     cleanup_free char *state =
         xasprintf("%s acl %" PRIx64 "\n%s", values, str_hash(STR_HASH_START, VALKEY_CLIENT_ACL),
                   redis->file_stamps ? redis->file_stamps : "");
-    cleanup_free char *set = xasprintf("SENTINEL SET %s failover-timeout " FAILOVER_TIMEOUT
-                                       " " SENTINEL_NO_DEMOTION " %s",
-                                       params->master_name, values);
-    cleanup_strlist struct strlist settings = {};
+    cleanup_secrets struct strlist settings = {};
     cleanup_sentinel_applied struct sentinel_applied applied =
         sentinel_applied_read(server->context->run_dir);
     int rc;
 
     if (other_sentinels >= 0 && str_eq(applied.settings, state))
         return 0;
-    strlist_split(set, &settings);
-    /* An empty name replaces that of a user who has been removed from the file. */
-    if (redis->credentials.username || redis->credentials.password)
-        strlist_add_pair(&settings, "auth-user",
-                         redis->credentials.username ? redis->credentials.username : "");
-    strlist_add_pair(&settings, "auth-pass", redis->credentials.password);
+    sentinel_format_settings(server, redis, other_sentinels, &settings);
     rc = configure_clients(&redis->credentials, client, problem);
     if (!rc)
         rc = send_command(client, &settings, problem);

@@ -13,7 +13,9 @@
  * Sentinel is polled once a second. The replies provide the node attributes, and show whether a
  * promotion still has to be passed on.
  */
+#include "agents/sentinel/server/applied.h"
 #include "agents/sentinel/server/sentinel.h"
+#include "agents/sentinel/watch/monitoring.h"
 #include "config.h"
 #include "lib/base/log.h"
 #include "lib/base/socket.h"
@@ -23,6 +25,7 @@
 #include "lib/ha/resource/repair.h"
 #include "lib/ha/routing/relay.h"
 #include "lib/ha/routing/route.h"
+#include "lib/ha/routing/vrrp.h"
 #include "lib/loop/loop.h"
 #include "lib/redis/async.h"
 #include <errno.h>
@@ -80,7 +83,11 @@ struct feed {
     size_t peer_count;
     struct peer peers[NODES_MAX];               /* One for each other node in the CPG group. */
     struct repair surplus_peers, stale_address; /* Each of these is removed by a reset. */
-    bool is_introduced;                         /* Our introduction has been sent. */
+    struct repair wrong_port;
+    int retired_port;              /* That of the gates if gate_only has been turned off, or 0. */
+    struct sentinel_entry removed; /* What Sentinel named before it had to forget that. */
+    int64_t minority_until_ms;     /* When the last notification of redis-watch expires. */
+    bool is_introduced;            /* Our introduction has been sent. */
 
     int64_t probe_ms; /* When the last probe began. */
     int failed_probes;
@@ -95,13 +102,27 @@ static void poll_sentinel(void *data);
 
 /* ---- addresses ---- */
 
-/* Finds a server by its address or its node's name, since Sentinel may use either. */
+/* Finds a server by its address or its node's name, and by its own port or its gate's. */
 static const struct route_server *find_server(const struct route *route, const char *host, int port)
 {
-    for (const struct route_server *s = route->server; s < route->server + route->count; s++)
-        if (s->port == port && (str_eq(s->host, host) || address_is_name_of(host, s->node)))
+    for (const struct route_server *s = route->server; s < route->server + route->count; s++) {
+        bool has_port = s->port == port || route_announced_port(route, s) == port;
+
+        if (has_port && (str_eq(s->host, host) || address_is_name_of(host, s->node)))
             return s;
+    }
     return nullptr;
+}
+
+/* Returns the latest route of the resource behind master_name that had a primary, or NULL. */
+static const struct route *own_route(const struct feed *feed)
+{
+    return route_table_find(&feed->known, feed->server.redis);
+}
+
+static bool names_gates(const struct feed *feed)
+{
+    return own_route(feed) && own_route(feed)->announced_port;
 }
 
 static const char *address_of(const struct feed *feed, const struct sentinel_entry *primary)
@@ -146,7 +167,8 @@ static void publish_view(struct feed *feed)
     publish(feed, "master", primary);
     publish(feed, "sentinels", usable);
     publish(feed, "out-of-sync", view->is_out_of_sync ? "true" : nullptr);
-    if (is_known && view->primary.is_sdown && !view->is_tilt) {
+    /* A gate is also silent while it lacks replicas, so that is no sign of a hang. */
+    if (is_known && view->primary.is_sdown && !view->is_tilt && !names_gates(feed)) {
         cleanup_free char *text = xasprintf(WITNESS_MESSAGE, host, view->primary.port);
 
         (void)cpg_group_send(feed->group, text, strlen(text));
@@ -225,7 +247,7 @@ static void announce_primary(struct feed *feed, const struct sentinel_entry *bef
     if (!sender)
         sender = &placeholder;
     primary.epoch = route->epoch;
-    primary.port = promoted->port;
+    primary.port = route_announced_port(route, promoted);
     snprintf(primary.host, sizeof(primary.host), "%s",
              address_is_numeric(before->host) ? promoted->host : promoted->node);
     publish_hello(feed, sender, 0, &primary);
@@ -255,15 +277,11 @@ static void disconnect_clients(const struct route *route)
 /* Returns the latest promotion that applies to a monitored primary, or NULL if none is known. */
 static const struct route *find_route(const struct feed *feed, const struct sentinel_entry *primary)
 {
-    bool is_ours = str_eq(primary->name, feed->params.master_name);
-
+    if (str_eq(primary->name, feed->params.master_name))
+        return own_route(feed);
     for (size_t i = 0; i < feed->known.count; i++) {
-        const struct route *route = &feed->known.route[i];
-
-        if (is_ours && str_eq(route->resource, feed->server.redis))
-            return route;
-        if (!is_ours && find_server(route, primary->host, primary->port))
-            return route;
+        if (find_server(&feed->known.route[i], primary->host, primary->port))
+            return &feed->known.route[i];
     }
     return nullptr;
 }
@@ -553,6 +571,66 @@ static void probe_sentinel(struct feed *feed)
                                    "SENTINELS", primary->name);
 }
 
+/* ---- the name of a gate ---- */
+
+static bool is_in_minority(const struct feed *feed)
+{
+    return clock_ms() < feed->minority_until_ms;
+}
+
+static void remove_name(struct feed *feed, const char *reason)
+{
+    log_notice("Removing %s from Sentinel, because %s", feed->params.master_name, reason);
+    feed->removed = feed->view.primary;
+    monitoring_end(&feed->server, feed->sentinel);
+}
+
+/* Sentinel begins with the address that it had, so that its subscribers hear of another. */
+static void restore_name(struct feed *feed, const struct route *route)
+{
+    struct sentinel_entry *before = &feed->removed;
+
+    if (!*before->host) {
+        snprintf(before->name, sizeof(before->name), "%s", feed->params.master_name);
+        snprintf(before->host, sizeof(before->host), "%s", route_primary(route)->host);
+        before->port = route_announced_port(route, route_primary(route));
+    }
+    monitoring_begin(&feed->server, feed->sentinel, before->host, before->port,
+                     (int)feed->peer_count);
+    announce_primary(feed, before, route);
+}
+
+/*
+ * Keeps Sentinel from naming a gate that its node may no longer know to be the primary's, and has
+ * it follow a change of gate_only.
+ */
+static void review_name(struct feed *feed)
+{
+    const struct sentinel_entry *primary = &feed->view.primary;
+    const struct route *route = own_route(feed);
+    bool has_wrong_port;
+
+    if (!route)
+        return;
+    if (!*primary->name) {
+        bool is_current = feed->known.heard_ms[route - feed->known.route] > feed->minority_until_ms;
+
+        if (is_current && sentinel_applied_was_removed(feed->context.run_dir))
+            restore_name(feed, route);
+        return;
+    }
+    if (is_in_minority(feed) && names_gates(feed)) {
+        remove_name(feed, "this node is in a minority");
+        return;
+    }
+    has_wrong_port = primary->epoch == route->epoch &&
+                     primary->port != route_announced_port(route, route_primary(route));
+    if (!is_reset_due(feed, &feed->wrong_port, has_wrong_port))
+        return;
+    remove_name(feed, "its port has changed");
+    restore_name(feed, route);
+}
+
 /* ---- polling Sentinel ---- */
 
 static void on_masters_reply(void *data, const struct redis_reply *reply)
@@ -573,31 +651,47 @@ static void on_masters_reply(void *data, const struct redis_reply *reply)
         if (entries[i].other_sentinels < (int)feed->peer_count)
             introduce_peers(feed, &entries[i]);
     }
+    if (!reply->rc)
+        review_name(feed);
     if (was_notified)
         poll_sentinel(feed);
 }
 
+/* Sentinel may list a server by its own port and by its gate's, of which only one is right. */
+static bool is_outdated_replica(const struct feed *feed, const struct sentinel_entry *replica)
+{
+    const struct route *route = own_route(feed);
+    const struct route_server *server =
+        route ? find_server(route, replica->host, replica->port) : nullptr;
+
+    if (*replica->run_id && str_eq(replica->run_id, feed->view.primary.run_id))
+        return true;
+    if (server)
+        return replica->port != route_announced_port(route, server);
+    return feed->retired_port && replica->port == feed->retired_port;
+}
+
 /*
- * Resets Sentinel if it lists the primary as a replica. After the primary's node changes its
- * address, Sentinel lists the primary as a replica too, and would keep trying to make it replicate
- * from itself. A reset removes that entry.
+ * Resets Sentinel if it lists a replica at an outdated address, because it never forgets one. After
+ * the primary's node changes its address, Sentinel lists the primary as a replica too, and would
+ * keep trying to make it replicate from itself.
  */
 static void on_replicas_reply(void *data, const struct redis_reply *reply)
 {
     struct feed *feed = data;
-    const struct sentinel_entry *primary = &feed->view.primary;
+    const struct sentinel_entry *primary = &feed->view.primary, *outdated = nullptr;
     struct sentinel_entry entries[SENTINEL_ENTRIES_MAX];
     size_t count =
         reply->rc ? 0 : sentinel_entries_read(reply->elements, entries, ARRAY_SIZE(entries));
-    const char *previous = nullptr;
 
     for (size_t i = 0; i < count; i++) {
-        if (*entries[i].run_id && str_eq(entries[i].run_id, primary->run_id))
-            previous = entries[i].host;
+        if (is_outdated_replica(feed, &entries[i]))
+            outdated = &entries[i];
     }
-    if (!is_reset_due(feed, &feed->stale_address, previous))
+    if (!is_reset_due(feed, &feed->stale_address, outdated))
         return;
-    log_notice("Resetting Sentinel to drop the primary's previous address %s", previous);
+    log_notice("Resetting Sentinel to drop the outdated address %s:%d", outdated->host,
+               outdated->port);
     reset_sentinel(feed, primary);
     introduce_peers(feed, primary);
 }
@@ -693,14 +787,22 @@ static void handle_route(void *data, const void *bytes, size_t length)
     const struct route *known;
     struct route route;
     bool is_promotion, was_primary;
+    int previous_port;
 
     if (route_read(bytes, length, &route) || !route_primary(&route))
         return;
     known = route_table_find(&feed->known, route.resource);
     is_promotion = !known || known->epoch != route.epoch;
     was_primary = known && is_local_primary(feed, known) && !is_local_primary(feed, &route);
+    previous_port = known ? known->announced_port : 0;
     known = route_table_update(&feed->known, &route, clock_ms());
-    if (!known || !is_promotion)
+    if (!known)
+        return;
+    if (known == own_route(feed) && known->announced_port != previous_port) {
+        feed->retired_port = previous_port;
+        (void)loop_timer_start(feed->poll_timer, 0);
+    }
+    if (!is_promotion)
         return;
     log_info("%s is the primary of %s since epoch %" PRIu64, route_primary(known)->node,
              known->resource, known->epoch);
@@ -717,6 +819,16 @@ static void on_message(void *data, struct cpg_group_member from, const void *byt
         handle_route(feed, bytes, length);
 }
 
+static void on_minority(void *data, const void *bytes, size_t length)
+{
+    struct feed *feed = data;
+    bool is_news = !is_in_minority(feed);
+
+    feed->minority_until_ms = clock_ms() + VRRP_MINORITY_EXPIRY_MS;
+    if (is_news && names_gates(feed))
+        poll_sentinel(feed);
+}
+
 /* ---- startup and exit ---- */
 
 static int feed_open(void *data)
@@ -724,8 +836,11 @@ static int feed_open(void *data)
     static const struct cpg_group_events events = {
         .message = on_message, .members = on_membership, .dropped = on_dropped};
     struct feed *feed = data;
+    cleanup_free char *minority = xasprintf("%s/" VRRP_MINORITY_SOCKET, feed->context.run_dir);
     int rc = helper_serve_pings(feed->loop, &feed->context);
 
+    if (!rc)
+        rc = relay_listen_at(feed->loop, minority, on_minority, feed);
     if (rc)
         return rc;
     feed->poll_timer = loop_timer_new(feed->loop, poll_sentinel, feed);

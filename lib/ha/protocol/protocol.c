@@ -47,6 +47,7 @@ static void reconfigure(struct protocol *p, const struct protocol_config *config
     p->config.upstream = config->upstream;
     p->config.max_lag = config->max_lag;
     p->config.synchronous = config->synchronous;
+    p->config.announced_port = config->announced_port;
     p->config.requires_quorum = config->requires_quorum;
     p->config.has_equal_votes = config->has_equal_votes;
 }

@@ -194,6 +194,9 @@ static int launch_process(const struct ocf_context *context, struct proc_id *id)
     /* vrrp-watch removes addresses, and restarts keepalived, which raises its own priority. */
     if (str_eq(context->agent, "vrrp"))
         spec.capabilities |= 1 << CAP_NET_ADMIN | 1 << CAP_SYS_NICE | 1 << CAP_SYS_RESOURCE;
+    /* Recent kernels require this of redis-watch for a filter on the server's TCP sockets. */
+    if (str_eq(context->agent, "redis"))
+        spec.capabilities |= 1 << CAP_NET_ADMIN;
     server_log_trim(log);
     rc = proc_start(&spec, id);
     if (rc)

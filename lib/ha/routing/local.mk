@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 lib_librha_a_SOURCES += \
+	%D%/address_announcer.c %D%/address_announcer.h \
 	%D%/haproxy_diagnostics.c %D%/haproxy_diagnostics.h \
 	%D%/haproxy_files.c %D%/haproxy_files.h \
 	%D%/haproxy_sections.c %D%/haproxy_sections.h \

@@ -33,6 +33,7 @@ static const struct field header_fields[] = {
     FIELD("epoch", struct route, epoch, .is_required = true, .max = ROUTE_EPOCH_MAX),
     FIELD("serial", struct route, serial, .is_required = true),
     FIELD("max-clients", struct route, max_clients, .omits_zero = true, .max = INT32_MAX),
+    FIELD("announced-port", struct route, announced_port, .omits_zero = true, .max = UINT16_MAX),
     FIELD("standby", struct route, is_standby, .omits_zero = true),
     FIELD("state", struct route, state, .is_required = true, FIELD_KEYWORDS(route_state_names)),
     {},
@@ -60,6 +61,16 @@ static const struct field gate_fields[] = {
 const struct route_server *route_primary(const struct route *route)
 {
     return route->state == ROUTE_NONE ? nullptr : route->server;
+}
+
+int route_announced_port(const struct route *route, const struct route_server *server)
+{
+    return route->announced_port ? route->announced_port : server->port;
+}
+
+bool route_gates_readers(const struct route *route)
+{
+    return route->gate_port && route->announced_port;
 }
 
 /* ---- Encoding ---- */

@@ -36,11 +36,13 @@
 #define WITNESS_MESSAGE_SCAN WITNESS_HEADER "%255s %d"
 
 /*
- * haproxy-watch maintains two node attributes, named by its resource's ID and these suffixes. The
- * first lists the Redis resources whose clients all pass the gate. The second has RESOURCE:BACKEND
- * for each resource whose servers are in a backend that is not generated.
+ * haproxy-watch maintains three node attributes, named by its resource's ID and these suffixes. The
+ * first lists the Redis resources whose writers all pass the gate, and the second those whose
+ * readers do too. The third has RESOURCE:BACKEND for each resource whose servers are in a backend
+ * that is not generated.
  */
 #define GATED_ATTRIBUTE        "-synchronous"
+#define GATED_READS_ATTRIBUTE  "-gated-reads"
 #define OWN_BACKENDS_ATTRIBUTE "-own-backends"
 
 struct route_server {
@@ -51,13 +53,13 @@ struct route_server {
     bool is_incomplete; /* It is stale because its data has gaps, which no health check can see. */
 };
 
-/* The fields from `serial` to `gate_port` are those of struct redis_route. */
+/* The fields from `serial` to `announced_port` are those of struct redis_route. */
 struct route {
     char resource[ROUTE_NAME_SIZE];
     uint64_t epoch;
     uint64_t serial;
     enum route_state state;
-    int gate_port;
+    int gate_port, announced_port;
     bool is_standby; /* No primary is expected, because the cluster has an upstream. */
     int max_clients; /* How many each HAProxy may send to the primary, or 0 if unknown. */
     /* All servers of the resource. Unless the state is ROUTE_NONE, the first is the primary. */
@@ -70,6 +72,12 @@ extern const char *const route_state_names[];
 
 /* Returns the primary, which points into the route, or NULL if there is none. */
 const struct route_server *route_primary(const struct route *route);
+
+/* Returns the port at which Sentinel must name a server of the route. */
+int route_announced_port(const struct route *route, const struct route_server *server);
+
+/* Returns true if readers must use the gates too, because a replica may be promoted at any time. */
+bool route_gates_readers(const struct route *route);
 
 /*
  * Encodes a route. Returns the text, which the caller frees, or NULL if it would be too long, or if

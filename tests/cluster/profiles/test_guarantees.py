@@ -233,9 +233,9 @@ def test_maintenance_mode_restarts_no_server(cluster):
 def test_processes_run_with_least_privilege(cluster):
     """Helper daemons keep only the capabilities to inspect and kill servers, and to connect to Pacemaker.
 
-    No process may dump core.
+    redis-watch may also filter the server's sockets. No process may dump core.
     """
-    allowed = {"redis-server": 0, "redis-sentinel": 0, "redis-watch": 0x821E3, "sentinel-feed": 0x821E3}
+    allowed = {"redis-server": 0, "redis-sentinel": 0, "redis-watch": 0x831E3, "sentinel-feed": 0x821E3}
     cluster.wait_healthy()
     for node in cluster.lab.nodes:
         for name, capabilities in allowed.items():

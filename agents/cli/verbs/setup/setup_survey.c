@@ -353,7 +353,7 @@ static void survey_synchronous(struct plan *plan, const struct cluster_status *c
     const char *redis = plan->redis.primitive;
     int port = port_param(cib, redis, "port", plan->second ? plan->second_port : REDIS_PORT);
 
-    plan->has.synchronous = pacemaker_is_synchronous(cib, redis);
+    plan->has.synchronous = pacemaker_param_is_true(cib, redis, "synchronous");
     plan->gate_port = port_param(cib, redis, "gate_port", port + GATE_PORT_OFFSET);
 }
 
@@ -439,9 +439,7 @@ static enum plan_tls survey_tls(const struct plan *plan, const struct cluster_st
     plain_port = redis_conf_number(conf, "port", 0, UINT16_MAX, REDIS_PORT);
     tls_port = redis_conf_number(conf, "tls-port", 0, UINT16_MAX, 0);
     uses_tls_port = tls_port && (!plain_port || port_param(cib, redis, "port", 0) == tls_port);
-    is_forced = cluster_status_has(
-        cib, CONFIGURATION "//primitive[@id='%s']/param[@name='tls']" CIB_ON_LOCAL_NODE CIB_IS_TRUE,
-        redis);
+    is_forced = pacemaker_param_is_true(cib, redis, "tls");
     if (!uses_tls_port && !is_forced)
         return PLAN_TLS_OFF;
     if (names_installed_file(conf, "tls-ca-cert-file", SETUP_TLS_CA) &&

@@ -42,7 +42,7 @@ static void print_limit_of_proofs(const struct report *report)
             continue;
         printf(
             "\n\"%s\": every write that redis-gate acknowledged has survived. Writes to Redis's\n"
-            "own port, such as those of Sentinel's clients, may be lost.\n",
+            "own port may be lost. With gate_only, only programs on the nodes can reach that.\n",
             format_loss(&report->promotions[i]));
         return;
     }

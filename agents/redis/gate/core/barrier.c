@@ -49,6 +49,14 @@ static bool end_session(struct barrier *barrier)
     return had_session;
 }
 
+static bool end_read_session(struct barrier *barrier)
+{
+    bool had_session = barrier->has_read_session;
+
+    barrier->has_read_session = false;
+    return had_session;
+}
+
 bool barrier_configure(struct barrier *barrier, const struct barrier_orders *orders)
 {
     uint64_t ended = MAX(barrier->orders.ended, orders->ended);
@@ -59,9 +67,19 @@ bool barrier_configure(struct barrier *barrier, const struct barrier_orders *ord
     else
         barrier->orders.required = 0;
     barrier->orders.ended = ended;
+    barrier->orders.closes_readers = orders->closes_readers;
     if (is_new_epoch) /* An outstanding query may show an offset from before the epoch. */
         barrier->asked = 0;
+    if (orders->closes_readers && end_read_session(barrier))
+        return true;
     return (is_new_epoch || !has_epoch(barrier)) && end_session(barrier);
+}
+
+void barrier_pass_through(struct barrier *barrier)
+{
+    barrier->passes_through = true;
+    barrier->released = barrier->stamped = UINT64_MAX;
+    barrier->window = BARRIER_WINDOW_MAX;
 }
 
 /* ---- Queries ---- */
@@ -80,9 +98,10 @@ uint64_t barrier_hold(struct barrier *barrier)
 
 bool barrier_needs_primary(const struct barrier *barrier)
 {
-    if (!barrier->has_session)
-        return has_epoch(barrier) && !barrier->asked;
-    return barrier->issued > barrier->stamped;
+    if (!barrier->has_session && has_epoch(barrier) && !barrier->asked)
+        return true;
+    return (barrier->has_session || barrier->has_read_session) &&
+           barrier->issued > barrier->stamped;
 }
 
 static size_t newest_index(const struct barrier *barrier)
@@ -223,9 +242,45 @@ static bool has_same_data(const struct barrier *barrier, const struct barrier_po
            position->aof_base_size == written->aof_base_size;
 }
 
+/*
+ * Returns true if the server has been a replica since its last reply. A promotion changes the
+ * replication ID. So does following a successor, but only that leaves a link with the next ID.
+ */
+static bool has_stayed_replica(const struct barrier *barrier,
+                               const struct barrier_position *position)
+{
+    if (!position || !position->is_read_only)
+        return false;
+    if (strcmp(position->replid, barrier->read_replid) == 0)
+        return true;
+    return position->is_linked && strcmp(position->previous_replid, barrier->read_replid) == 0;
+}
+
+static void on_reply_as_replica(struct barrier *barrier, const struct barrier_position *position)
+{
+    memcpy(barrier->read_replid, position->replid, sizeof(barrier->read_replid));
+    barrier->as_replica = MAX(barrier->as_replica, barrier->asked);
+    barrier->has_read_session = position->is_read_only && !barrier->orders.closes_readers;
+    if (!barrier->has_read_session)
+        return;
+    barrier->released = barrier->stamped = MAX(barrier->released, barrier->asked);
+    barrier->window = BARRIER_WINDOW_MAX;
+}
+
+/* No reply both ends a session and begins one, because the clients must be closed in between. */
 bool barrier_on_primary(struct barrier *barrier, const struct barrier_position *position,
                         int64_t now_us)
 {
+    if (barrier->passes_through)
+        return false;
+    if (barrier->has_read_session && !has_stayed_replica(barrier, position)) {
+        barrier->asked = 0;
+        return end_read_session(barrier);
+    }
+    if (position && !position->is_primary && !barrier->has_session) {
+        on_reply_as_replica(barrier, position);
+        return false;
+    }
     if (!barrier_is_of_epoch(&barrier->orders, position) || !position->is_primary ||
         !barrier->asked)
         return end_session(barrier);

@@ -12,8 +12,12 @@
  *    gates are asked instead, and confirm it by their watermarks (recorder.h).
  *
  * A session lasts while the first is true, on one connection. Clients may be connected to the
- * server only within a session, and must be closed at its end. Times are in microseconds of a
- * monotonic clock.
+ * server only within a session, and must be closed at its end.
+ *
+ * A replica has a read session instead. Its reply is released once a later query has shown that it
+ * is still a read-only replica, so that the reply cannot acknowledge a write.
+ *
+ * Times are in microseconds of a monotonic clock.
  */
 #ifndef RHA_REDIS_GATE_CORE_BARRIER_H
 #define RHA_REDIS_GATE_CORE_BARRIER_H
@@ -35,8 +39,9 @@
 /* A server's reply to INFO. The fields from `has_aof` on matter only in a durable epoch. */
 struct barrier_position {
     bool is_primary;
-    bool is_linked; /* The server is a replica, and its link is up. */
-    char replid[BARRIER_REPLID_SIZE];
+    bool is_linked;    /* The server is a replica, and its link is up. */
+    bool is_read_only; /* It is a replica that rejects writes. */
+    char replid[BARRIER_REPLID_SIZE], previous_replid[BARRIER_REPLID_SIZE];
     int64_t offset;
     bool has_aof;
     bool has_aof_error; /* Its last write or its own sync of that has failed. */
@@ -53,7 +58,7 @@ struct barrier_orders {
     uint64_t ended;
     uint64_t epoch; /* With 0, a session continues, but nothing is confirmed. */
     char replid[BARRIER_REPLID_SIZE];
-    bool is_durable, has_abandoned_aof, awaits_work;
+    bool is_durable, has_abandoned_aof, awaits_work, closes_readers;
     size_t required;
     int64_t on_disk;
 };
@@ -76,9 +81,10 @@ struct barrier_replica {
  */
 struct barrier {
     struct barrier_orders orders;
-    bool has_session;
-    bool is_stalled;   /* Replicas have exceeded the time limit, so clients must be closed. */
-    uint64_t released; /* The session's replies with a ticket up to this one may be sent. */
+    bool has_session, has_read_session;
+    bool passes_through; /* See barrier_pass_through(). */
+    bool is_stalled;     /* Replicas have exceeded the time limit, so clients must be closed. */
+    uint64_t released;   /* The session's replies with a ticket up to this one may be sent. */
     /* No gate of this node has released a reply that depends on a later offset of this epoch. */
     uint64_t released_epoch;
     int64_t released_offset;
@@ -91,9 +97,11 @@ struct barrier {
     uint64_t queries;
     uint64_t issued;         /* The latest ticket. */
     uint64_t asked, stamped; /* The local server's last query, and its last with an offset. */
-    struct barrier_position written; /* The first reply that has covered all writes so far. */
-    bool is_quiet;                   /* The last reply has shown no new write. */
-    int64_t watermark;               /* What the local node confirms in a durable epoch. */
+    uint64_t as_replica;     /* Its last query that has shown a replica. */
+    char read_replid[BARRIER_REPLID_SIZE]; /* The replication ID in that reply. */
+    struct barrier_position written;       /* The first reply that has covered all writes so far. */
+    bool is_quiet;                         /* The last reply has shown no new write. */
+    int64_t watermark;                     /* What the local node confirms in a durable epoch. */
     struct barrier_replica replica[BARRIER_REPLICAS_MAX];
     size_t first, count; /* The unconfirmed batches, in a ring buffer. */
     struct barrier_batch batch[BARRIER_BATCHES_MAX];
@@ -108,6 +116,12 @@ bool barrier_is_of_epoch(const struct barrier_orders *orders,
  * ended. The caller must then discard all held replies and close all clients.
  */
 bool barrier_configure(struct barrier *barrier, const struct barrier_orders *orders);
+
+/*
+ * Releases every reply at once from now on, whatever the server's role. Nothing undoes this. The
+ * barrier must not have had a session, and must get no epoch.
+ */
+void barrier_pass_through(struct barrier *barrier);
 
 /* Returns the ticket for bytes that have just been read from the server. Tickets never decrease. */
 uint64_t barrier_hold(struct barrier *barrier);

@@ -15,4 +15,5 @@ void minority_notify(bool is_vetoed, int64_t *sent_ms)
         return;
     *sent_ms = clock_ms();
     relay_send_to(VRRP_RUN_DIRS "*/" VRRP_MINORITY_SOCKET, "\n", 1);
+    relay_send_to(RHA_RUN_DIR "/sentinel/*/" VRRP_MINORITY_SOCKET, "\n", 1);
 }

@@ -2,6 +2,7 @@
 /*
  * Notifies every local vrrp-watch while this node is in a minority or at the wrong end of a broken
  * link, so that it gives up its virtual IP long before corosync reports the loss of quorum.
+ * Every local sentinel-feed gets the same notification.
  */
 #ifndef RHA_REDIS_WATCH_CLIENTS_MINORITY_H
 #define RHA_REDIS_WATCH_CLIENTS_MINORITY_H

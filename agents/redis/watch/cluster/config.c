@@ -7,6 +7,7 @@
 #include "agents/redis/watch/cluster/membership.h"
 #include "lib/base/log.h"
 #include "lib/corosync/votes.h"
+#include "lib/ha/redis_resource/messages/gate_control.h"
 #include "lib/ha/redis_resource/settings/loader.h"
 #include "lib/pacemaker/cib.h"
 #include <errno.h>
@@ -80,6 +81,7 @@ int watch_config_load(struct watch *watch)
     if (rc)
         return rc;
     apply_reloadable_params(&config, &watch->params);
+    config.announced_port = (uint16_t)gate_announced_port(&watch->server);
     config.self = nodes->node[nodes->local].id;
     config.ring_change_ms = nodes->ring_change_ms;
     watch->config = config;
@@ -99,7 +101,9 @@ int watch_config_reload(struct watch *watch)
     watch->params.early_promotion = params.early_promotion;
     watch->params.node_down_after_ms = params.node_down_after_ms;
     watch->params.synchronous = params.synchronous;
+    watch->params.gate_only = params.gate_only;
     (void)redis_server_reload(&watch->server);
+    watch->config.announced_port = (uint16_t)gate_announced_port(&watch->server);
     log_notice("reloaded parameters: down_after is %lld ms, max_lag %lld bytes, early_promotion "
                "%s, node_down_after %lld ms, startup_wait %lld s",
                (long long)params.down_after_ms, (long long)params.max_lag_bytes,

@@ -103,6 +103,8 @@ struct watch {
     struct poller *poller;
     struct certificate_monitor *certificate_monitor;
     struct gate_mode *gate_mode;
+    struct port_filter *port_filter;
+    struct replica_port *replica_port;
     struct route_publisher *route_publisher;
     struct drain *drain;
     struct decision_log *decision_log;

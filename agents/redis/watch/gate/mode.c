@@ -2,7 +2,8 @@
 /*
  * The status changes from GATE_OFF only when the supervisor has a result, so HAProxy is not sent to
  * a gate that has yet to start. In the other direction, the status changes first, and the gate is
- * stopped after HAProxy has had time to leave it.
+ * stopped after HAProxy has had time to leave it. With gate_only, one that passes its clients
+ * through replaces it then. Only the clients of Sentinel and of the node's own port use that.
  *
  * The gate is polled often while clients use it or anything changes. Otherwise a poll each second
  * is enough, because it gets new orders at once, and a pidfd shows its exit.
@@ -11,6 +12,7 @@
 
 #include "agents/redis/gate/core/barrier.h"
 #include "agents/redis/watch/core/node_map.h"
+#include "agents/redis/watch/gate/port_filter.h"
 #include "agents/redis/watch/gate/settings.h"
 #include "agents/redis/watch/gate/supervisor.h"
 #include "agents/redis/watch/monitor/disk_pace.h"
@@ -30,6 +32,8 @@ constexpr int FAST_POLL_MS = 15;
 /* The interval for sending an unchanged state, and for new credentials. */
 constexpr int REPEAT_MS = 1000;
 constexpr int QUIET_MS = 3000; /* After this long without activity, polls are REPEAT_MS apart. */
+/* Sentinels alone cause fewer held replies than this in a second. */
+constexpr int RESTING_HOLDS = 50;
 constexpr int STOP_DELAY_MS = 1500;
 constexpr int MISSED_MS = 1200; /* At least two path probes fail in this time. */
 constexpr int FLUSH_MS = 100;
@@ -68,7 +72,8 @@ struct gate_mode {
     struct gate_supervisor supervisor;
     struct disk_pace disk_pace;
     struct gate_task task;
-    struct protocol_gate_orders orders; /* Those in the task. */
+    struct protocol_gate_orders orders; /* These two are as in the task. */
+    bool closes_readers;
 };
 
 /* ---- The status of all gates ---- */
@@ -168,7 +173,17 @@ static uint64_t overdue_ms(struct gate_mode *mode, const struct gate_status *sta
     return (uint64_t)MAX(now_ms - MAX(due_ms, mode->disk_pace.due_ms), 0);
 }
 
-static void set_local_status(struct gate_mode *mode, const struct gate_status *status)
+static bool is_news(const struct gate_status *status, const struct gate_status *previous)
+{
+    if (status->state != previous->state || status->linked != previous->linked)
+        return true;
+    if (status->state == GATE_OFF && !str_eq(status->problem, previous->problem))
+        return true;
+    return status->is_filtered != previous->is_filtered ||
+           status->filter_error != previous->filter_error;
+}
+
+static void set_local_status(struct gate_mode *mode, struct gate_status *status)
 {
     struct known_status *local = local_status(mode);
     struct redis_probe_targets *targets = &mode->watch->connectivity.targets;
@@ -188,8 +203,9 @@ static void set_local_status(struct gate_mode *mode, const struct gate_status *s
     if (status->state != local->status.state)
         log_notice("synchronous mode: %s%s%s", gate_state_names[status->state],
                    *status->problem ? "; " : "", status->problem);
-    if (status->state != local->status.state || status->linked != local->status.linked)
-        mode->needs_sending = true;
+    if (mode->watch->port_filter)
+        port_filter_describe(mode->watch->port_filter, status);
+    mode->needs_sending |= is_news(status, &local->status);
     *local = (struct known_status){.status = *status, .received_ms = clock_ms()};
     targets->port[PATH_GATE] = client_port(status);
     targets->has_open_gate = status->state == GATE_OPEN;
@@ -236,15 +252,17 @@ static void note_activity(struct gate_mode *mode)
     mode->active_ms = clock_ms();
 }
 
-/* Returns true if the gate works, and has had nothing to do since the previous poll. */
+/* Returns true if the gate works, and has had little to do since the previous poll. */
 static bool is_at_rest(struct gate_mode *mode, const struct gate_status *status)
 {
-    const struct gate_status *previous = &local_status(mode)->status;
+    const struct known_status *previous = local_status(mode);
+    uint64_t elapsed_ms = (uint64_t)MAX(clock_ms() - previous->received_ms, REPEAT_MS / 2);
     bool is_ready = status->state == GATE_OPEN && status->linked >= status->required;
 
-    if (mode->supervisor.failed_polls || mode->missed_ms || *status->problem)
+    if (mode->supervisor.failed_polls || mode->missed_ms || *status->problem || status->syncing_ms)
         return false;
-    if (status->oldest_held_us || status->holds != previous->holds || status->syncing_ms)
+    if (status->oldest_held_us >= POLL_MS * 1000 ||
+        status->holds > previous->status.holds + RESTING_HOLDS * elapsed_ms / 1000)
         return false;
     return is_ready || status->state == GATE_STANDBY;
 }
@@ -284,6 +302,11 @@ static void watch_for_exit(struct gate_mode *mode, pid_t pid)
 }
 
 /* ---- The local gate ---- */
+
+static bool runs_gate(const struct gate_mode *mode)
+{
+    return mode->watch->params.synchronous || mode->watch->params.gate_only;
+}
 
 static int run_check(void *data)
 {
@@ -346,6 +369,18 @@ static void track_gate_release(struct gate_mode *mode, const struct gate_status 
     (void)snapshots_request(watch->snapshots);
 }
 
+/* To the protocol and to HAProxy, a gate that holds no replies is none. */
+static void report_passing_gate(struct gate_mode *mode, const struct gate_status *status)
+{
+    struct gate_status off = {.state = GATE_OFF, .port = status->port, .passes_through = true};
+
+    if (status->state == GATE_FAILED && !mode->supervisor.pid)
+        memcpy(off.problem, status->problem, sizeof(off.problem));
+    if (status->state == GATE_STARTING)
+        note_activity(mode);
+    set_local_status(mode, &off);
+}
+
 static void on_checked(void *data, int rc)
 {
     struct gate_mode *mode = data;
@@ -355,7 +390,7 @@ static void on_checked(void *data, int rc)
     if (!rc)
         record_password(mode);
     strlist_clear(&mode->task.settings);
-    if (rc || !mode->watch->params.synchronous)
+    if (rc || !runs_gate(mode) || mode->task.passes_through == mode->watch->params.synchronous)
         return;
     /* Our own connection outlives a change of the password, so the gate may notice that first. */
     if (*status->problem && status->state != GATE_REFUSED &&
@@ -363,10 +398,14 @@ static void on_checked(void *data, int rc)
         mode->reloaded_ms = clock_ms();
         (void)redis_server_reload(&mode->watch->server);
     }
+    watch_for_exit(mode, mode->supervisor.pid);
+    if (mode->task.passes_through) {
+        report_passing_gate(mode, status);
+        return;
+    }
     status->misses_primary = misses_primary_gate(mode);
     if (!is_at_rest(mode, status))
         note_activity(mode);
-    watch_for_exit(mode, mode->supervisor.pid);
     track_gate_release(mode, status);
     set_local_status(mode, status);
     if (history->display.gate_wait_ms && clock_ms() < (int64_t)history->outage_start_ms + REPEAT_MS)
@@ -387,7 +426,10 @@ static void start_check(struct gate_mode *mode)
         .gid = user->uid ? user->gid : NOBODY_ID,
         .nodes = watch->nodes.count,
         .is_in_use = is_in_use(mode),
+        .passes_through = !watch->params.synchronous,
+        .is_gate_only = watch->params.gate_only,
     };
+    mode->closes_readers = protocol_must_close_readers(watch->protocol);
     protocol_gate_orders(watch->protocol, &mode->orders);
     gate_settings_collect(watch, &mode->orders, &mode->task.settings);
     mode->needs_stop = true;
@@ -414,16 +456,17 @@ static void on_stopped(void *data, int rc)
 static void on_timer(void *data)
 {
     struct gate_mode *mode = data;
-    bool is_on = mode->watch->params.synchronous;
+    bool may_leave_mode = clock_ms() >= mode->stop_ms;
 
     send_status_if_due(mode);
-    if (is_on || mode->needs_stop || mode->needs_sending)
-        loop_timer_start(mode->timer, is_on && is_quiet(mode) ? REPEAT_MS : POLL_MS);
-    if (worker_busy(mode->worker))
+    if (runs_gate(mode) || mode->needs_stop || mode->needs_sending)
+        loop_timer_start(mode->timer,
+                         runs_gate(mode) && may_leave_mode && is_quiet(mode) ? REPEAT_MS : POLL_MS);
+    if (worker_busy(mode->worker) || (!mode->watch->params.synchronous && !may_leave_mode))
         return;
-    if (is_on)
+    if (runs_gate(mode))
         start_check(mode);
-    else if (mode->needs_stop && clock_ms() >= mode->stop_ms)
+    else if (mode->needs_stop)
         (void)worker_start(mode->worker, run_stop, on_stopped);
 }
 
@@ -439,7 +482,8 @@ void gate_mode_update(struct gate_mode *mode)
         note_activity(mode);
     mode->changes = p->server.snapshot.changes;
     protocol_gate_orders(p, &orders);
-    if (memcmp(&orders, &mode->orders, offsetof(struct protocol_gate_orders, on_disk)) == 0)
+    if (memcmp(&orders, &mode->orders, offsetof(struct protocol_gate_orders, on_disk)) == 0 &&
+        mode->closes_readers == protocol_must_close_readers(p))
         return;
     note_activity(mode);
     start_check(mode);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Runs redis-gate while the parameter `synchronous` is true, and knows the status of all nodes'
- * gates. While the mode is off, this module is idle.
+ * Runs redis-gate while the parameter `synchronous` or `gate_only` is true, and knows the status of
+ * all nodes' gates. Otherwise this module is idle.
  */
 #ifndef RHA_REDIS_WATCH_GATE_MODE_H
 #define RHA_REDIS_WATCH_GATE_MODE_H
@@ -13,7 +13,7 @@ struct gate_mode *gate_mode_open(struct watch *watch);
 /* Passes new orders of the protocol to the gate at once. This follows every event. */
 void gate_mode_update(struct gate_mode *mode);
 
-/* Applies a change of the parameter. */
+/* Applies a change of the parameters. */
 void gate_mode_reload(struct gate_mode *mode);
 
 /* Returns false if a gate may be running with another password than this daemon has now. */

@@ -30,6 +30,8 @@ void gate_settings_collect(const struct watch *watch, const struct protocol_gate
                                    .has_abandoned_aof = orders->has_abandoned_aof,
                                    .awaits_work = orders->awaits_work,
                                    .needs_sync = !watch->local.syncs_aof,
+                                   .passes_through = !watch->params.synchronous,
+                                   .closes_readers = protocol_must_close_readers(watch->protocol),
                                    .required = orders->required,
                                    .server_pid = watch->local.process.pid,
                                    .on_disk = (int64_t)orders->on_disk};

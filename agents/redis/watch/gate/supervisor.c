@@ -15,6 +15,7 @@
 #include "lib/process/listeners.h"
 #include "lib/process/ports.h"
 #include <errno.h>
+#include <fcntl.h>
 #include <string.h>
 
 constexpr int RESPONSE_MS = 300;
@@ -38,13 +39,18 @@ void gate_supervisor_open(struct gate_supervisor *supervisor, const struct ocf_c
     *supervisor = (struct gate_supervisor){.context = context, .reservation = -1};
 }
 
+static void forget_mode(const struct ocf_context *context)
+{
+    (void)state_file_write(context->state_dir, ACCEPTED_FILE, nullptr);
+    (void)state_file_write(context->state_dir, POSTPONED_FILE, nullptr);
+    (void)state_file_write(context->state_dir, WATERMARK_FILE, nullptr);
+}
+
 int gate_supervisor_stop(struct gate_supervisor *supervisor)
 {
     int rc = gate_terminate(supervisor->context, deadline_in(STOP_MS));
 
-    (void)state_file_write(supervisor->context->state_dir, ACCEPTED_FILE, nullptr);
-    (void)state_file_write(supervisor->context->state_dir, POSTPONED_FILE, nullptr);
-    (void)state_file_write(supervisor->context->state_dir, WATERMARK_FILE, nullptr);
+    forget_mode(supervisor->context);
     cleanup_closep(&supervisor->reservation);
     gate_supervisor_open(supervisor, supervisor->context);
     return rc;
@@ -135,15 +141,22 @@ static int reserve_port(struct gate_supervisor *supervisor, int port)
     return supervisor->reservation < 0 ? supervisor->reservation : 0;
 }
 
-/* Returns 0 if the port is ours alone. The reservation does not keep root's programs off it. */
-static int claim_port(struct gate_supervisor *supervisor, int port)
+/*
+ * Returns 0 if the port is ours alone at the addresses of a command line. The reservation does not
+ * keep root's programs off it, which lets HAProxy have it at the virtual IP.
+ */
+static int check_addresses(const struct strlist *argv, int port)
 {
     struct proc_id owner;
-    int rc = reserve_port(supervisor, port);
 
-    if (rc)
-        return rc;
-    return listener_owner(nullptr, nullptr, port, nullptr, &owner) == -ENOENT ? 0 : -EADDRINUSE;
+    for (size_t i = GATE_FIRST_ADDRESS; i < argv->count; i++) {
+        bool is_any = str_eq(argv->item[i], "0.0.0.0") || str_eq(argv->item[i], "::");
+
+        if (listener_owner(nullptr, is_any ? nullptr : argv->item[i], port, nullptr, &owner) !=
+            -ENOENT)
+            return -EADDRINUSE;
+    }
+    return 0;
 }
 
 /* Builds the command line. Returns false if the server's addresses are not known yet. */
@@ -151,7 +164,6 @@ static bool make_command_line(const struct gate_supervisor *supervisor,
                               const struct gate_task *task, struct strlist *argv)
 {
     cleanup_listeners struct listeners listeners = {};
-    size_t fixed;
 
     if (!task->server_pid || listeners_read(&listeners))
         return false;
@@ -161,19 +173,20 @@ static bool make_command_line(const struct gate_supervisor *supervisor,
     strlist_add(argv, xasprintf("%u", task->uid));
     strlist_add(argv, xasprintf("%u", task->gid));
     strlist_add(argv, xasprintf("%d", task->port));
-    fixed = argv->count;
     for (size_t i = 0; i < listeners.count; i++) {
         if (listeners.listener[i].port == task->server_port)
             strlist_add(argv, xstrdup(listeners.listener[i].address));
     }
-    return argv->count > fixed;
+    return argv->count > GATE_FIRST_ADDRESS;
 }
 
 /* Starts the process and waits for its first status. Returns 0, -ESRCH if it exits, or -errno. */
 static int launch(struct gate_supervisor *supervisor, const struct gate_task *task,
                   const struct strlist *argv, const char *log)
 {
-    cleanup_close int watermark = watermark_open(supervisor->context->state_dir, true);
+    cleanup_close int watermark = task->passes_through
+                                      ? open("/dev/null", O_RDONLY | O_CLOEXEC)
+                                      : watermark_open(supervisor->context->state_dir, true);
     const struct proc_spec spec = {.argv = (const char *const *)argv->item,
                                    .changes_user = true,
                                    .input = watermark,
@@ -205,12 +218,18 @@ static int launch(struct gate_supervisor *supervisor, const struct gate_task *ta
 static void start(struct gate_supervisor *supervisor, const struct gate_task *task, const char *log)
 {
     cleanup_strlist struct strlist argv = {};
+    bool has_addresses;
     int rc;
 
     supervisor->status.port = task->port;
-    if (!accept_layout(supervisor, task))
+    if (task->passes_through)
+        forget_mode(supervisor->context);
+    else if (!accept_layout(supervisor, task))
         return;
-    rc = claim_port(supervisor, task->port);
+    has_addresses = make_command_line(supervisor, task, &argv);
+    rc = reserve_port(supervisor, task->port);
+    if (!rc)
+        rc = check_addresses(&argv, task->port);
     if (rc) {
         give_up(supervisor, GATE_FAILED, "cannot use gate_port %d: %s", task->port, strerror(-rc));
         return;
@@ -220,7 +239,7 @@ static void start(struct gate_supervisor *supervisor, const struct gate_task *ta
                 STARTS_WINDOW_MS / 1000, log);
         return;
     }
-    if (!make_command_line(supervisor, task, &argv)) {
+    if (!has_addresses) {
         supervisor->status = (struct gate_status){.state = GATE_STARTING, .port = task->port};
         return;
     }
@@ -236,6 +255,14 @@ static void start(struct gate_supervisor *supervisor, const struct gate_task *ta
 
 /* ---- Polling ---- */
 
+static bool is_suitable(const struct gate_status *gate, const struct gate_task *task)
+{
+    /* A gate of release 3.1.0 relays no readers. */
+    if (task->is_gate_only && !gate->passes_through && !gate->syncs_aof)
+        return false;
+    return gate->port == task->port && gate->passes_through == task->passes_through;
+}
+
 /* Polls the gate. Returns false if it has to be replaced. */
 static bool poll_gate(struct gate_supervisor *supervisor, const struct gate_task *task,
                       const struct proc_id *process)
@@ -246,7 +273,7 @@ static bool poll_gate(struct gate_supervisor *supervisor, const struct gate_task
 
     if (!rc) {
         supervisor->failed_polls = 0;
-        return supervisor->status.port == task->port;
+        return is_suitable(&supervisor->status, task);
     }
     /* Polls are counted instead of time, so that a pause of the machine is not taken for a hang. */
     supervisor->failed_polls++;
@@ -266,6 +293,10 @@ void gate_supervisor_check(struct gate_supervisor *supervisor, const struct gate
     struct proc_id process;
 
     supervisor->pid = 0;
+    /* What has kept one kind of gate from starting need not concern the other. */
+    if (task->passes_through != supervisor->passes_through)
+        supervisor->retry_ms = 0;
+    supervisor->passes_through = task->passes_through;
     if (clock_ms() < supervisor->retry_ms)
         return;
     server_log_trim(log);
@@ -275,6 +306,10 @@ void gate_supervisor_check(struct gate_supervisor *supervisor, const struct gate
             supervisor->pid = process.pid;
             return;
         }
+        /* If the mode cannot begin, the clients of a passing gate keep it. */
+        if (task->is_gate_only && supervisor->status.passes_through && !task->passes_through &&
+            !accept_layout(supervisor, task))
+            return;
         /* A process that survives this keeps its port, which makes the start fail. */
         (void)gate_terminate(supervisor->context, deadline_in(STOP_MS));
     } else if (supervisor->status.state >= GATE_STANDBY) {

@@ -16,14 +16,17 @@ struct gate_task {
     pid_t server_pid; /* 0 unless the server accepts connections. */
     uid_t uid;
     gid_t gid;
-    size_t nodes;   /* The size of Corosync's node list. */
-    bool is_in_use; /* Some node has reported that the mode is on. */
+    size_t nodes;        /* The size of Corosync's node list. */
+    bool is_in_use;      /* Some node has reported that the mode is on. */
+    bool passes_through; /* The mode is off, so the gate is to hold no replies. */
+    bool is_gate_only;   /* Clients have no other way to the server. */
 };
 
 struct gate_supervisor {
     const struct ocf_context *context;
     struct gate_status status; /* The result of the last call. */
     pid_t pid;                 /* The gate that the last call has polled or started, or 0. */
+    bool passes_through;       /* As in the last task. */
     int reservation;           /* The socket that keeps other users off the port, or -1. */
     int64_t retry_ms;          /* No gate is started before this time. */
     int64_t begin_ms;          /* The mode does not begin before this time. */

@@ -70,6 +70,7 @@ static char *format_route(const struct watch *watch, const struct redis_route *c
                           .state = current->state,
                           .is_standby = !primary && protocol_is_standby(p),
                           .gate_port = current->gate_port,
+                          .announced_port = current->announced_port,
                           .max_clients = primary ? clients_per_proxy(watch, primary) : 0};
 
     snprintf(route.resource, sizeof(route.resource), "%s", watch->context.instance);

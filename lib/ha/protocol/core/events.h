@@ -46,6 +46,7 @@ struct protocol_config {
     uint32_t ring_change_ms; /* Corosync's token + consensus timeouts */
     uint64_t current_ring;   /* Ring in which the previous daemon was current, or 0 */
     bool synchronous;        /* The parameter of that name */
+    uint16_t announced_port; /* The gate's port if the parameter gate_only is true; otherwise 0 */
     bool was_primary;        /* The server was the primary when this daemon started */
     bool was_promoted_early; /* Pacemaker had not promoted it yet */
     bool requires_quorum;    /* The resource has requires=quorum and need not wait for fencing */
@@ -214,8 +215,8 @@ struct protocol_gate {
 /* What the local redis-gate may do. The array is in the order of the epoch's servers. */
 struct protocol_gate_orders {
     uint64_t ended;
-    uint64_t
-        epoch; /* The epoch to serve. If this is 0, so is the rest, and nothing is confirmed. */
+    /* The epoch to serve. If this is 0, so is the rest, and nothing is confirmed. */
+    uint64_t epoch;
     struct redis_replid replid;
     bool is_durable;
     bool has_abandoned_aof; /* The local AOF may lack writes, so this node confirms nothing */

@@ -245,6 +245,7 @@ static void walk_state(struct cursor *c, struct redis_message *message)
     FLAG(c, state->vote.may_lack_tail);
     FLAG(c, state->vote.has_retracted);
     FLAG(c, state->newest.trusts_retraction);
+    NUMBER(c, state->route.announced_port);
 }
 
 static void walk_message(struct cursor *c, struct redis_message *message)

@@ -149,7 +149,8 @@ enum route_state {
 struct redis_route {
     uint64_t serial; /* Orders the routes of one epoch; 0 if its primary has not sent any */
     enum route_state state;
-    uint16_t gate_port; /* In synchronous mode, the only port for clients; otherwise 0 */
+    uint16_t gate_port;      /* In synchronous mode, the only port for clients; otherwise 0 */
+    uint16_t announced_port; /* That of struct protocol_config */
 };
 
 /*

@@ -796,6 +796,8 @@ bool protocol_has_incomplete_data(const struct protocol_member *m);
 
 /* Returns true if that server is gone, too far behind or incomplete. Its readers must leave. */
 bool protocol_is_stale(const struct protocol *protocol, const struct protocol_member *m);
+/* Returns true if that is known of the local server. A daemon that has just started cannot know. */
+bool protocol_must_close_readers(const struct protocol *protocol);
 
 /* Returns true if the local server is hung, and the agent may kill it. */
 static inline bool protocol_may_kill(const struct protocol *protocol)

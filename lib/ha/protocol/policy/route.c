@@ -98,16 +98,20 @@ static void update_own_route(struct protocol *p)
     struct redis_route *route = &p->route.reported;
     enum route_state state = own_state(p);
     bool is_new_epoch = p->route.reported_epoch != newest_epoch(p);
+    bool has_same_ports =
+        p->gate.port == route->gate_port && p->config.announced_port == route->announced_port;
 
     if (!knows_mode(p) || (!p->server.answered && !has_exited(p->server.state)))
         return;
     if (state == ROUTE_OPEN && awaits_replicas(p))
         return;
-    if (!is_new_epoch && state == route->state && p->gate.port == route->gate_port)
+    if (!is_new_epoch && state == route->state && has_same_ports)
         return;
     p->route.reported_epoch = newest_epoch(p);
-    *route = (struct redis_route){
-        .serial = MAX(route->serial + 1, p->now_ms), .state = state, .gate_port = p->gate.port};
+    *route = (struct redis_route){.serial = MAX(route->serial + 1, p->now_ms),
+                                  .state = state,
+                                  .gate_port = p->gate.port,
+                                  .announced_port = p->config.announced_port};
 }
 
 /* ---- The route of another node ---- */
@@ -233,6 +237,11 @@ bool protocol_is_stale(const struct protocol *p, const struct protocol_member *m
     return !m->in_ring || !since_ms || has_elapsed(p, since_ms, STALE_MS);
 }
 
+bool protocol_must_close_readers(const struct protocol *p)
+{
+    return knows_servers(p) && protocol_is_stale(p, local_member(p));
+}
+
 /* ---- The result ---- */
 
 void protocol_reconcile_route(struct protocol *p)
@@ -259,13 +268,13 @@ void protocol_describe_route(const struct protocol *p, struct redis_state_messag
 
 bool protocol_route(const struct protocol *p, struct redis_route *route)
 {
-    bool has_ended = newest_epoch(p) <= p->record.ended;
+    bool has_ended = newest_epoch(p) <= p->record.ended, is_proxy = protocol_runs_on_proxy(p);
 
     *route = (struct redis_route){.state = ROUTE_NONE};
     if (p->route.reported_epoch == newest_epoch(p))
         *route = p->route.reported;
     /* What a proxy node knows about the end of an epoch is not final. */
-    if (has_ended && !protocol_runs_on_proxy(p))
+    if (has_ended && !is_proxy)
         route->serial = ROUTE_SERIAL_FINAL;
     if (has_ended || !is_in_sight(p, protocol_last_primary(p)))
         route->state = ROUTE_NONE;
@@ -273,6 +282,7 @@ bool protocol_route(const struct protocol *p, struct redis_route *route)
         return false;
     if (route->state != ROUTE_NONE)
         return true;
-    route->gate_port = protocol_runs_on_proxy(p) ? p->route.reported.gate_port : p->gate.port;
+    route->gate_port = is_proxy ? p->route.reported.gate_port : p->gate.port;
+    route->announced_port = is_proxy ? p->route.reported.announced_port : p->config.announced_port;
     return knows_mode(p);
 }

@@ -39,6 +39,11 @@ int gate_port_of(const struct redis_server *server)
     return configured ? configured : server->port + GATE_PORT_OFFSET;
 }
 
+int gate_announced_port(const struct redis_server *server)
+{
+    return server->params->gate_only ? gate_port_of(server) : 0;
+}
+
 bool gate_find(const struct ocf_context *context, struct proc_id *process)
 {
     cleanup_free char *path = gate_path(context, "process");
@@ -106,10 +111,15 @@ enum ocf_exit gate_validate(const struct redis_server *server)
 {
     int port = gate_port_of(server);
 
-    if (!server->params->synchronous)
+    if (!server->params->synchronous && !server->params->gate_only)
         return OCF_SUCCESS;
-    if (server->mode == REDIS_MODE_PLAIN)
+    if (server->mode == REDIS_MODE_PLAIN && server->params->synchronous)
         return refuse_layout(1);
+    if (server->mode == REDIS_MODE_PLAIN)
+        return ocf_fail(
+            OCF_ERR_CONFIGURED,
+            "gate_only: true for a resource that is not cloned; expected false, because "
+            "only a promotable clone has a gate");
     if (port == server->port || port > UINT16_MAX)
         return ocf_fail(OCF_ERR_ARGS,
                         "gate_port: %d; expected a port up to %d that differs from the server's",

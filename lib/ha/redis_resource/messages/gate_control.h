@@ -14,7 +14,10 @@
 #include "lib/ha/redis_resource/messages/gate_status.h"
 #include "lib/ha/redis_resource/settings/server.h"
 
-#define GATE_PROGRAM RHA_LIBEXEC_DIR "/redis-gate"
+#define GATE_PROGRAM       RHA_LIBEXEC_DIR "/redis-gate"
+#define GATE_FIRST_ADDRESS 5 /* The index in its argv of the first address to listen on. */
+/* With gate_only, this file in the run directory has ADDRESS=NODE_ID for each announced address. */
+#define GATE_ADMITTED_FILE "admitted"
 
 /*
  * Returns the path of gate.sock, gate.log or gate.process in the run directory. The caller frees
@@ -25,10 +28,14 @@ char *gate_path(const struct ocf_context *context, const char *suffix);
 /* Returns the parameter gate_port or its default, which can exceed the highest port number. */
 int gate_port_of(const struct redis_server *server);
 
+/* Returns the port that Sentinel must name: the gate's with gate_only, and otherwise 0. */
+int gate_announced_port(const struct redis_server *server);
+
 /* Returns the user ID of the gate: that of the server, or of "nobody" in place of root. */
 uid_t gate_user_of(const struct privileges *server_user);
 
-/* Returns OCF_SUCCESS unless the mode is on and cannot work. In that case, sets the exit reason. */
+/* Returns OCF_SUCCESS unless a gate is needed and cannot work. In that case, sets the exit reason.
+ */
 enum ocf_exit gate_validate(const struct redis_server *server);
 /* Does the same for the number of servers, which is checked only in a cluster. */
 enum ocf_exit gate_validate_layout(const struct redis_server *server);

@@ -19,6 +19,8 @@ const struct field gate_setting_fields[] = {
     FIELD("durable", struct gate_settings, is_durable),
     FIELD("aof-abandoned", struct gate_settings, has_abandoned_aof),
     FIELD("awaits-work", struct gate_settings, awaits_work, .omits_zero = true),
+    FIELD("closes-readers", struct gate_settings, closes_readers, .omits_zero = true),
+    FIELD("passes-through", struct gate_settings, passes_through, .omits_zero = true),
     FIELD("required", struct gate_settings, required),
     FIELD("on-disk", struct gate_settings, on_disk),
     FIELD("manifest", struct gate_settings, manifest, .is_verbatim = true),

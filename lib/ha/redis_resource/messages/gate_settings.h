@@ -23,6 +23,8 @@ struct gate_settings {
     uint8_t key[GATE_KEY_SIZE], replica_key[GATE_REPLICAS_MAX][GATE_KEY_SIZE];
     char manifest[PATH_MAX]; /* That of the local AOF. */
     bool needs_sync;         /* The server does not sync each write to it by itself. */
+    bool passes_through;     /* No reply is held. Only the first request to a gate decides this. */
+    bool closes_readers;     /* The server is too stale to serve reads as a replica. */
     /* The watermark whose files the server lacked at its start, or 0. */
     uint64_t unloaded_epoch, unloaded_offset;
     /* The rest is as in struct protocol_gate_orders. */

@@ -38,6 +38,9 @@ static const struct field status_fields[] = {
     FIELD("syncs", struct gate_status, syncs, .omits_zero = true),
     FIELD("synced-us", struct gate_status, synced_us, .omits_zero = true),
     FIELD("recent-sync-us", struct gate_status, recent_sync_us, .omits_zero = true),
+    FIELD("passes-through", struct gate_status, passes_through, .omits_zero = true),
+    FIELD("filtered", struct gate_status, is_filtered, .omits_zero = true),
+    FIELD("filter-error", struct gate_status, filter_error, .omits_zero = true),
     STATUS("problem", problem),
     {},
 };

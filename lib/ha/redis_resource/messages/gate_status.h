@@ -18,7 +18,7 @@ enum gate_state {
     GATE_REFUSED,  /* The parameter is set, but the layout does not allow it. No gate runs. */
     GATE_STARTING, /* The gate is being started or restarted. */
     GATE_FAILED,   /* The gate cannot be kept running, or cannot query its server. */
-    GATE_STANDBY,  /* The gate is running, and has no epoch to serve. */
+    GATE_STANDBY,  /* The gate is running, and has no epoch to serve. It may relay readers. */
     GATE_OPEN,     /* The gate relays clients to its primary. */
     GATE_STALLED,  /* Replicas have not confirmed in time, so the gate closes all clients. */
     GATE_STATES
@@ -45,6 +45,10 @@ struct gate_status {
     uint64_t syncing_ms, syncing_bytes;
     uint64_t syncs, synced_us; /* The completed syncs, and the sum of their durations. */
     uint64_t recent_sync_us;   /* A moving average of the last ones. */
+    bool passes_through;       /* It holds no reply. redis-watch reports such a gate as GATE_OFF. */
+    /* redis-watch adds whether only nodes reach the server's ports, or else an errno value or 0. */
+    bool is_filtered;
+    int filter_error;
     /* Why the gate has failed, or why it cannot query a replica. This may be empty. */
     char problem[GATE_PROBLEM_SIZE];
 };

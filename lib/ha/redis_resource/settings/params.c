@@ -212,9 +212,23 @@ const struct param redis_param_table[] = {
             "acknowledged write, and applications need not send WAIT. If too few replicas confirm "
             "for four seconds, clients are disconnected; the cluster never falls back to "
             "asynchronous replication.\n\nThe mode requires at least three servers and "
-            "ocf:redis-ha:haproxy. It does not cover clients that connect directly to Redis, "
-            "including those that ask Sentinel for the address. Changing this parameter restarts "
-            "no server, but closes HAProxy's connections to the primary once.",
+            "ocf:redis-ha:haproxy. Without gate_only, it does not cover clients that connect "
+            "directly to Redis, including those that ask Sentinel for the address. Changing this "
+            "parameter restarts no server, but closes the connections through the gate once.",
+    },
+    {
+        .name = "gate_only",
+        .type = PARAM_BOOLEAN,
+        .offset = OFFSET(gate_only),
+        .default_text = "false",
+        .reloadable = true,
+        .shortdesc = "Let no client bypass redis-gate",
+        .longdesc =
+            "If true, Sentinel names gate_port, HAProxy sends readers through the gates too, and "
+            "only the nodes of the cluster can connect to the server's own TCP ports. Setting it "
+            "disconnects all other clients from those, so let them reach gate_port first."
+            "\n\nWhile synchronous is false, the gate relays without holding replies, so that "
+            "all clients keep their addresses.",
     },
     {
         .name = "gate_port",
@@ -224,9 +238,9 @@ const struct param redis_param_table[] = {
         .max = 65535,
         .default_description = "the server's port plus 10000",
         .shortdesc = "TCP port of redis-gate",
-        .longdesc = "The TCP port on which redis-gate accepts connections in synchronous mode, at "
-                    "the same addresses as the server. A firewall must allow it between the nodes, "
-                    "and should restrict it like the server's own port.",
+        .longdesc = "The TCP port on which redis-gate accepts connections, at the same addresses "
+                    "as the server. A firewall must allow it between the nodes, and with gate_only "
+                    "for the clients of Sentinel too.",
     },
     {
         .name = "sandbox",

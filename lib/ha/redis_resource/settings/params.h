@@ -23,6 +23,7 @@ struct redis_params {
     int64_t max_lag_bytes;      /* 0 disables the limit. */
     bool early_promotion;
     bool synchronous;
+    bool gate_only;
     int64_t gate_port; /* 0 selects the default, which depends on the server's port. */
     bool sandbox;
     bool tls;
