@@ -414,10 +414,11 @@ const struct verb verb_table[] = {
         .summary = "Generate the configuration for a new cluster, or extend one",
         .description =
             "Prints the commands that add Redis to this Pacemaker cluster. It applies nothing.\n"
-            "Choose a profile with `--profile`: `fast` for three or more nodes, `durable` for data "
-            "that must not be lost, or `standard` for two nodes, or where a lost node must be "
-            "fenced before it is replaced.\n"
-            "Then choose a topology: `--address` for three equal nodes behind a virtual IP, "
+            "A new Redis gets the profile `durable`, which loses no acknowledged write. Where that "
+            "cannot be built, as with two servers, this command refuses, and prints the one for a "
+            "profile that can lose writes. It changes a running cluster's profile only if you name "
+            "one.\n"
+            "Choose a topology: `--address` for three equal nodes behind a virtual IP, "
             "`--address` and `--proxy` to run HAProxy on nodes of its own, or `--load-balancer` "
             "where a virtual IP cannot move, as in a cloud. Most clusters need none of the other "
             "options.\n"
@@ -430,9 +431,10 @@ const struct verb verb_table[] = {
                 {.name = "profile",
                  .value = "PROFILE",
                  .help =
-                     "Use `standard`, `fast` or `durable`. `standard` is `--haproxy --sentinel`. "
-                     "`fast` adds `--fast-failover --vrrp`. `durable` is `fast` without Sentinel, "
-                     "with `--synchronous` and `appendonly yes`."},
+                     "Use `standard`, `fast` or `durable`. `standard` has Sentinel, and HAProxy "
+                     "behind any address; it also suits two nodes. `fast`, for a cache, adds "
+                     "`--fast-failover --vrrp`. `durable`, the default, also adds `--synchronous` "
+                     "and `appendonly yes`."},
                 {.name = "address",
                  .value = "IP/BITS",
                  .help =
@@ -451,14 +453,15 @@ const struct verb verb_table[] = {
                          "forwards to HAProxy's ports 6380 and 6381, and checks `GET /ready` on "
                          "port 6382."},
                 {.name = "no-haproxy",
-                 .help = "Omit HAProxy. The virtual IP then runs on the primary."},
+                 .help = "Omit HAProxy from the profile `standard`. The virtual IP then runs on "
+                         "the primary."},
                 {.name = "haproxy",
                  .help = "Add HAProxy to a cluster that already runs Redis, with port 6380 for "
                          "writes and port 6381 for reads. If the cluster has HAProxy, and this "
                          "node's haproxy.cfg lists its own servers, generate a replacement."},
                 {.name = "sentinel",
-                 .help = "Run a Sentinel on every node, for clients that discover the primary that "
-                         "way."},
+                 .help = "Add a Sentinel on every node to a cluster that already runs Redis. Every "
+                         "profile has one."},
                 {"voter", "NODE", "Do not run Redis on NODE, which only provides a quorum vote.",
                  .is_repeatable = true},
                 {.name = "readers",
@@ -471,9 +474,10 @@ const struct verb verb_table[] = {
                 {.name = "second",
                  .value = "NAME:PORT",
                  .help =
-                     "Add another Redis resource, with its own redis.conf and data directory. With "
-                     "`--profile` or `--haproxy`, the existing HAProxy serves it on PORT+1 for "
-                     "writes and PORT+2 for reads. Otherwise its virtual IP, if any, runs on its "
+                     "Add another Redis resource, with its own redis.conf and data directory. The "
+                     "existing HAProxy serves it on PORT+1 for "
+                     "writes and PORT+2 for reads. With `--no-haproxy`, its virtual IP, if any, "
+                     "runs on its "
                      "primary."},
                 {.name = "fast-failover",
                  .help = "Do not wait for fencing when a node is lost: set `requires=quorum` on "
@@ -490,7 +494,8 @@ const struct verb verb_table[] = {
                 {.name = "synchronous",
                  .help = "Hold each reply until a majority of the servers have the write, so that "
                          "one failure loses no acknowledged write: set `synchronous=true`. This "
-                         "needs three or more servers and HAProxy. Clients of Sentinel bypass it."},
+                         "needs three or more servers and HAProxy. A new Redis also gets "
+                         "`gate_only=true`, and leaves its usual port to redis-gate."},
                 {.name = "tls",
                  .value = "DIR",
                  .help = "Accept only TLS, with the CA, certificate and key in DIR: `ca.crt`, "
@@ -515,7 +520,7 @@ const struct verb verb_table[] = {
             },
         .exit_codes = {"The configuration was printed.",
                        "It could not be generated, or there is nothing to add."},
-        .example = "redis-ha setup --address 192.0.2.10/24 --profile fast >redis.sh",
+        .example = "redis-ha setup --address 192.0.2.10/24 >redis.sh",
     },
     {
         .name = "append-config",

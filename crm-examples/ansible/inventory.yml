@@ -11,9 +11,8 @@ redis:
     redis_ha_node_address: "{{ ansible_host }}"
     redis_ha_package_file: redis-ha-agents.deb  # On RHEL, this is the .rpm file.
     redis_ha_vip: 192.0.2.10/24
-    redis_ha_profile: fast
     redis_ha_settings:
-      - appendonly yes
+      - slowlog-max-len 1024
 
     # For a test cluster, replace everything below with `redis_ha_allow_no_fencing: true`.
     redis_ha_fence_packages: [fence-agents]  # This is Debian 12's. Elsewhere, use fence-agents-ipmilan.

@@ -742,6 +742,10 @@ static void report_reason(const char *name, char *reason)
       enable_gates(); n2->redis.gate.state = GATE_FAILED; fail_two_probes()) \
     X(sentinel_without_gate_only, DEGRADED, "sentinel-bypasses-gate port=16379", \
       enable_gates(); facts.wants_gate_only = false) \
+    X(old_haproxy_watch, DEGRADED, "gate-only-pending haproxies=n1 sentinels=", \
+      enable_gates(); n1->readers_bypass_gate = true) \
+    X(old_sentinel_feed, DEGRADED, "gate-only-pending haproxies= sentinels=n3", \
+      enable_gates(); n3->sentinel_bypasses_gate = true) \
     X(filter_not_attached, DEGRADED, "port-unfiltered node=n3", \
       enable_gates(); n3->redis.gate.is_filtered = false; n3->redis.gate.filter_error = EPERM) \
     X(passing_gate_failed, DEGRADED, "gate-failed node=n3 passes_through=yes", \

@@ -329,19 +329,25 @@ static void test_fast_profile_equals_its_options(void **state)
 static void test_durable_profile_syncs_every_write(void **state)
 {
     assert_true(plan_apply_profile(&plan, "durable"));
-    assert_contains(render_cluster(), " node_down_after=1000 synchronous=true ");
+    assert_contains(render_cluster(), " synchronous=true gate_only=true gate_port=6379 ");
     assert_contains(render_cluster(), "ocf:redis-ha:vrrp");
-    assert_lacks(render_cluster(), "sentinel");
+    assert_contains(render_cluster(), "ocf:redis-ha:sentinel");
+    assert_contains(render("redis.conf"), "\nport 16379\n");
     assert_contains(render("redis.conf"), "\nappendonly yes\nappendfsync everysec\n");
     assert_lacks(render("redis.conf"), "appendonly no");
 }
 
-static void test_profile_keeps_other_options(void **state)
+static void test_a_running_cluster_becomes_durable_in_steps(void **state)
 {
-    plan.wants_sentinel = true;
+    plan.has.redis = plan.has.haproxy = plan.has.sentinel = plan.has.vip = true;
     assert_false(plan_apply_profile(&plan, "Durable"));
     assert_true(plan_apply_profile(&plan, "durable"));
-    assert_contains(render_cluster(), "ocf:redis-ha:sentinel");
+    assert_null(plan_profile_obstacle(&plan));
+    assert_true(plan_lacks_aof(&plan));
+    assert_true(plan_lacks_gate_only(&plan));
+    assert_contains(render_cluster(), "resource update redis synchronous=true\n");
+    assert_lacks(render_cluster(), "gate_");
+    assert_lacks(render_cluster(), "vrrp");
 }
 
 static void test_partial_profile_is_refused(void **state)
@@ -350,10 +356,6 @@ static void test_partial_profile_is_refused(void **state)
     assert_true(plan_apply_profile(&plan, "standard"));
     assert_contains(plan_profile_obstacle(&plan), "removes nothing");
     assert_true(plan_apply_profile(&plan, "durable"));
-    assert_null(plan_profile_obstacle(&plan));
-    plan.has.redis = true;
-    assert_contains(plan_profile_obstacle(&plan), "appendonly yes");
-    plan.has_aof = true;
     assert_null(plan_profile_obstacle(&plan));
     plan.vip.ip = nullptr;
     assert_contains(plan_profile_obstacle(&plan), "--address");
@@ -474,7 +476,6 @@ static void plan_second(const char *profile)
 {
     plan.second = "cache";
     plan.second_port = 6390;
-    plan.gate_port = 16390;
     plan.redis = (struct plan_ids){"cache", "cache-clone"};
     plan.vip.ip = nullptr;
     plan.has.haproxy = plan.has.fencing = plan.has.custom_properties = true;
@@ -493,14 +494,15 @@ static void test_second_redis_shares_haproxy_and_the_vip(void **state)
     plan_second("durable");
     assert_null(plan_synchronous_obstacle(&plan));
     assert_contains(render_cluster(),
-                    "/cache.conf down_after=1000 node_down_after=1000 synchronous=true meta ");
+                    "/cache.conf down_after=1000 node_down_after=1000 synchronous=true "
+                    "gate_only=true gate_port=6390 meta ");
     assert_contains(render_cluster(), " resource update haproxy reload_token=new\n");
     assert_lacks(render_cluster(), "floating-ip");
     assert_lacks(render_cluster(), "create haproxy");
     assert_contains(render("haproxy-second.cfg"),
                     ":::6391 v4v6 transparent\n    bind 192.0.2.10:6390 transparent\n");
     assert_contains(render("haproxy-second.cfg"), " cache-reads:replicas-of:cache ");
-    assert_contains(render("redis.conf"), " -192.0.2.13\nport 6390\n");
+    assert_contains(render("redis.conf"), " -192.0.2.13\nport 16390\n");
     assert_contains(render("redis.conf"), "\nappendonly yes\n");
     plan.front.shared_ip = nullptr;
     assert_lacks(render("haproxy-second.cfg"), "6390");
@@ -532,7 +534,8 @@ static void test_second_redis_is_refused_where_haproxy_cannot_serve_it(void **st
     plan.second_port = 6380;
     assert_contains(plan_extension_obstacle(&plan), "port 6382, which is reserved for haproxy");
     plan.second_port = 26390;
-    assert_contains(plan_extension_obstacle(&plan), "port 26390, which is reserved for cache");
+    assert_null(plan_extension_obstacle(&plan));
+    assert_int_equal(plan_second_sentinel_port(&plan), 26395);
     plan.second_port = 65534;
     assert_contains(plan_extension_obstacle(&plan), "port 65536");
     plan.front.is_slow = true;
@@ -890,7 +893,7 @@ int main(void)
         TEST(test_standard_profile_is_the_full_example),
         TEST(test_fast_profile_equals_its_options),
         TEST(test_durable_profile_syncs_every_write),
-        TEST(test_profile_keeps_other_options),
+        TEST(test_a_running_cluster_becomes_durable_in_steps),
         TEST(test_partial_profile_is_refused),
         TEST(test_five_node_example),
         TEST(test_proxies_are_not_counted_as_servers),

@@ -73,6 +73,8 @@ struct facts_node {
     struct facts_service sentinel, haproxy;
     bool uses_gate;     /* An HAProxy on this node sends all writes through redis-gate. */
     bool bypasses_gate; /* An HAProxy of this Redis runs here, and does not report that. */
+    /* Such an HAProxy sends readers, or the node's Sentinel its clients, to Redis's own port. */
+    bool readers_bypass_gate, sentinel_bypasses_gate;
     /* A backend of an HAProxy on this node that lists the servers itself, and that HAProxy's ID. */
     char own_backend[REPORT_NAME_SIZE], own_backend_haproxy[REPORT_NAME_SIZE];
 
@@ -347,6 +349,21 @@ bool facts_is_reporting(const struct facts_node *node);
 
 /* Returns the status of a node's gate, or NULL if `node` is NULL or has no recent one. */
 const struct gate_status *facts_gate(const struct facts_node *node);
+/* What a failure can lose. */
+enum guarantee {
+    GUARANTEE_UNKNOWN,
+    GUARANTEE_NONE,      /* Replication is asynchronous, at least for some clients of HAProxy. */
+    GUARANTEE_IN_MEMORY, /* A majority of the servers have each write that a gate acknowledges. */
+    GUARANTEE_ON_DISK,   /* They have it on disk. */
+};
+/* The keyword of each value in `redis-ha --json`, or NULL for GUARANTEE_UNKNOWN. */
+extern const char *const guarantee_names[];
+enum guarantee facts_guarantee(const struct facts *facts);
+/* Returns true if no client outside the nodes can bypass the gates. */
+bool facts_gates_cover_all(const struct facts *facts);
+/* Returns the profile of `setup` whose parts the cluster has, "custom", or NULL if unknown. */
+const char *facts_profile(const struct facts *facts);
+
 /* Returns the port of the gates, or 0 if no node has reported one. */
 int facts_gate_port(const struct facts *facts);
 /* Returns the status of the primary's gate if its figures are valid, and otherwise NULL. */

@@ -10,6 +10,7 @@ agents_libagents_a_SOURCES += \
 	%D%/placement.c \
 	%D%/primary.c \
 	%D%/private.h \
+	%D%/profile.c \
 	%D%/save_fit.c %D%/save_fit.h \
 	%D%/selfchecks.c \
 	%D%/simulation.c \

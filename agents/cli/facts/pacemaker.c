@@ -158,9 +158,12 @@ static void read_sentinel_primary(const struct reader *reader, struct facts_node
     int gate_port = facts_gate_port(facts);
 
     for_each_node (other, facts) {
-        if (str_eq(text_format("%s:%d", other->redis.host, other->redis.port), address) ||
-            str_eq(text_format("%s:%d", other->redis.host, gate_port), address))
+        bool is_server =
+            str_eq(text_format("%s:%d", other->redis.host, other->redis.port), address);
+
+        if (is_server || str_eq(text_format("%s:%d", other->redis.host, gate_port), address))
             COPY_TEXT(node->sentinel_primary, other->name);
+        node->sentinel_bypasses_gate |= is_server;
     }
 }
 
@@ -342,17 +345,19 @@ static void read_nodes(const struct reader *reader)
 
 /* ---- Synchronous mode ---- */
 
-/* Takes the ID of an HAProxy, and that of a Redis resource. */
+/* Takes the ID of an HAProxy, the suffix of its attribute, and the ID of a Redis resource. */
 #define NODES_USING_GATE                                                                           \
-    STATUS "/node_attributes/node[attribute[@name='%s-synchronous']"                               \
+    STATUS "/node_attributes/node[attribute[@name='%s%s']"                                         \
            "[contains(concat(' ', @value, ' '), ' %s ')]]/@name"
 
 /* An HAProxy that routes to several Redis resources is recognized only by its attribute. */
 static void read_gate_routing(const struct reader *reader, const char *haproxy)
 {
     struct facts *facts = reader->facts;
-    cleanup_strlist struct strlist routed =
-        cluster_status_all(reader->cluster, NODES_USING_GATE, haproxy, facts->resource);
+    cleanup_strlist struct strlist routed = cluster_status_all(
+        reader->cluster, NODES_USING_GATE, haproxy, GATED_ATTRIBUTE, facts->resource);
+    cleanup_strlist struct strlist with_readers = cluster_status_all(
+        reader->cluster, NODES_USING_GATE, haproxy, GATED_READS_ATTRIBUTE, facts->resource);
 
     if (!routed.count && !str_eq(haproxy, facts->haproxy.id))
         return;
@@ -364,10 +369,12 @@ static void read_gate_routing(const struct reader *reader, const char *haproxy)
 
         if (!node->online || !is_running)
             continue;
-        if (strlist_contains(&routed, node->name))
+        if (strlist_contains(&routed, node->name)) {
             node->uses_gate = true;
-        else
+            node->readers_bypass_gate |= !strlist_contains(&with_readers, node->name);
+        } else {
             node->bypasses_gate = true;
+        }
     }
 }
 

@@ -3,7 +3,7 @@
 <service>
   <short>redis-ha clients</short>
   <description>The ports that applications use in a Redis or Valkey cluster of redis-ha-agents. Its nodes also need the service redis-ha.</description>
-  <!-- Redis, and HAProxy: writes, reads and /ready -->
+  <!-- Redis or redis-gate, and HAProxy: writes, reads and /ready -->
   <port protocol="tcp" port="6379-6382"/>
   <!-- Sentinel -->
   <port protocol="tcp" port="26379"/>

@@ -138,6 +138,8 @@ static void add_synchronous(json_t *object, const struct facts *facts)
                         state == SYNCHRONOUS_UNKNOWN ? json_null()
                                                      : json_boolean(state == SYNCHRONOUS_ON));
     object_add_text(object, "synchronous_state", synchronous_state_names[state]);
+    object_add_text(object, "profile", facts_profile(facts));
+    object_add_text(object, "guarantee", guarantee_names[facts_guarantee(facts)]);
     object_add_text(object, "copies", gate ? copies : nullptr);
     object_add_number(object, "replicas_required", gate ? (int64_t)gate->required : -1);
     object_add_number(object, "replicas_confirming", gate ? (int64_t)gate->linked : -1);

@@ -286,16 +286,6 @@ static const char *describe_agreement(const struct facts *facts, const struct fa
     return text;
 }
 
-/* The profiles of `setup` are shorthand, so this names the one whose guarantees are in effect. */
-static const char *describe_profile(const struct facts *facts)
-{
-    bool is_fast = facts->requires_quorum && facts->report.heartbeats.node_down_after_ms;
-
-    if (!facts->wants_synchronous)
-        return is_fast ? "fast" : "standard";
-    return is_fast && facts->report.is_durable ? "durable" : "custom";
-}
-
 /* Returns "Cluster shop, profile fast: Redis 7.0.15 with 1,200 keys in 3.1 MB." */
 static const char *describe_cluster(const struct facts *facts, const struct facts_node *primary)
 {
@@ -304,9 +294,9 @@ static const char *describe_cluster(const struct facts *facts, const struct fact
     const char *text =
         *facts->cluster_name ? text_format("Cluster %s", facts->cluster_name) : "Unnamed cluster";
 
-    if (facts->watch != FACTS_RESPONDED || facts->pacemaker != FACTS_RESPONDED)
+    if (!facts_profile(facts))
         return text_format("%s.", text);
-    text = text_format("%s, profile %s", text, describe_profile(facts));
+    text = text_format("%s, profile %s", text, facts_profile(facts));
     if (!version || used < 0)
         return text_format("%s.", text);
     return text_format("%s: %s with %s in %s.", text, version, format_keys(primary->redis.keys),
@@ -343,20 +333,34 @@ static void add_vrrp_holders(const struct facts *facts, struct strlist *lines)
     }
 }
 
+static const char *describe_guarantee(const struct facts *facts)
+{
+    const char *exception = facts_gates_cover_all(facts) ? "" : ", except past redis-gate";
+
+    switch (facts_guarantee(facts)) {
+    case GUARANTEE_ON_DISK:
+        return text_format("No acknowledged write is lost, even if all nodes lose power%s.",
+                           exception);
+    case GUARANTEE_IN_MEMORY:
+        return text_format("No acknowledged write is lost unless all nodes fail%s.", exception);
+    case GUARANTEE_NONE:
+        return "Replication is asynchronous, so a failure can lose acknowledged writes.";
+    default:
+        return facts->wants_synchronous
+                   ? "Synchronous mode is configured, but this node cannot verify it."
+                   : "It is unknown what a failure can lose.";
+    }
+}
+
 /* The states that are not mentioned here have a finding. */
 static void add_synchronous_mode(const struct facts *facts, struct strlist *lines)
 {
-    enum synchronous_state state = facts_synchronous(facts);
-
-    if (state == SYNCHRONOUS_ON)
+    if (facts_synchronous(facts) == SYNCHRONOUS_ON)
         strlist_add(
             lines,
             xasprintf("Synchronous mode is on: replies wait until %u servers have the write %s.",
                       facts_active_gate(facts)->required + 1,
                       facts->report.is_durable ? "on disk" : "in memory"));
-    else if (facts->wants_synchronous && facts->watch != FACTS_RESPONDED)
-        strlist_add(lines,
-                    xstrdup("Synchronous mode is configured, but this node cannot verify it."));
 }
 
 static void add_sync_times(const struct facts *facts, struct strlist *lines)
@@ -374,14 +378,21 @@ static void add_sync_times(const struct facts *facts, struct strlist *lines)
         strlist_add(lines, xasprintf("A sync to disk takes %s.", format_list(&times)));
 }
 
-static void print_summary(FILE *out, const struct view *view)
+static void print_summary_line(FILE *out, const char *text)
+{
+    fprintf(out, "%*s", TERMINAL_MARGIN, "");
+    print_wrapped(out, text, TERMINAL_MARGIN);
+}
+
+/* Returns true if it has printed anything. */
+static bool print_summary(FILE *out, const struct view *view)
 {
     const struct facts *facts = view->facts;
     const struct report_promotion *last = facts_last_promotion(&facts->report);
     cleanup_strlist struct strlist lines = {};
 
     if (!facts_active_primary(facts))
-        return;
+        return false;
     if (findings_state(view->findings) == SERVICE_OK)
         add_healthy_summary(facts, &lines);
     else
@@ -394,16 +405,16 @@ static void print_summary(FILE *out, const struct view *view)
                               format_role_change(last), format_cause(last)));
     if (lines.count)
         fputc('\n', out);
-    for (size_t i = 0; i < lines.count; i++) {
-        fprintf(out, "%*s", TERMINAL_MARGIN, "");
-        print_wrapped(out, lines.item[i], TERMINAL_MARGIN);
-    }
+    for (size_t i = 0; i < lines.count; i++)
+        print_summary_line(out, lines.item[i]);
+    return lines.count;
 }
 
 void print_details(FILE *out, const struct view *view)
 {
-    const char *headline, *nodes, *rest;
+    const char *headline, *nodes, *rest, *guarantee;
     struct draft draft;
+    bool has_summary;
     int lines_left;
 
     print_headline(draft_open(&draft), view, "");
@@ -411,13 +422,18 @@ void print_details(FILE *out, const struct view *view)
     print_nodes(draft_open(&draft), view);
     nodes = draft_close(&draft);
     print_findings(draft_open(&draft), view);
-    print_summary(draft.out, view);
+    has_summary = print_summary(draft.out, view);
     rest = draft_close(&draft);
+    (void)draft_open(&draft);
+    if (*view->facts->resource)
+        print_summary_line(draft.out, describe_guarantee(view->facts));
+    guarantee = draft_close(&draft);
 
-    lines_left = SCREEN_LINES - count_lines(headline) - count_lines(nodes);
+    lines_left = SCREEN_LINES - count_lines(headline) - count_lines(nodes) - count_lines(guarantee);
     fputs(nodes, out);
-    if (view->shows_all || count_lines(rest) <= lines_left)
-        fputs(rest, out);
+    if (view->shows_all || count_lines(rest) + !has_summary <= lines_left)
+        fprintf(out, "%s%s", rest, has_summary || !*guarantee ? "" : "\n");
     else
         print_condensed_findings(out, view, lines_left);
+    fputs(guarantee, out);
 }

@@ -107,7 +107,8 @@ static bool has_number_for_replicas(const struct facts *facts, int port)
     if (is_offset_for_replicas(port - REDIS_PORT))
         return true;
     return facts->is_one_of_several && primary &&
-           is_offset_for_replicas(port - primary->redis.port);
+           (is_offset_for_replicas(port - primary->redis.port) ||
+            is_offset_for_replicas(port - facts_gate_port(facts)));
 }
 
 /*

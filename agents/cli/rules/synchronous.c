@@ -193,6 +193,27 @@ static void report_ungated_sentinel(const struct facts *facts, struct findings *
                      format_integer(facts_gate_port(facts)));
 }
 
+static bool gates_no_readers(const struct facts *facts, const struct facts_node *node)
+{
+    return node->readers_bypass_gate;
+}
+
+static bool names_no_gate(const struct facts *facts, const struct facts_node *node)
+{
+    return node->sentinel_bypasses_gate && *node->sentinel.status;
+}
+
+/* The helper daemons of release 3.1.0 ignore gate_only. */
+static void report_ignored_gate_only(const struct facts *facts, struct findings *findings)
+{
+    const char *haproxies = list_nodes(facts, gates_no_readers);
+    const char *sentinels = list_nodes(facts, names_no_gate);
+
+    if (facts->wants_gate_only && (*haproxies || *sentinels))
+        findings_add(findings, FINDING_GATE_ONLY_PENDING, nullptr, "haproxies", haproxies,
+                     "sentinels", sentinels);
+}
+
 /* Reports each HAProxy that keeps the mode from taking effect. Returns false if there is none. */
 static bool report_own_backends(const struct facts *facts, struct findings *findings)
 {
@@ -214,6 +235,7 @@ void rule_synchronous(const struct facts *facts, struct findings *findings)
     case SYNCHRONOUS_ON:
         report_blocked_ports(facts, findings);
         report_ungated_sentinel(facts, findings);
+        report_ignored_gate_only(facts, findings);
         report_unqueried_replica(facts, findings);
         break;
     case SYNCHRONOUS_TURNING_ON:

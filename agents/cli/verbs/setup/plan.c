@@ -26,20 +26,32 @@ const char *plan_server_name(const struct plan *plan)
 
 /* The defaults of the Ansible role repeat this table. */
 static const struct plan_profile profiles[] = {
-    {"standard", .sentinel = true},
-    {"fast", .sentinel = true, .fast_failover = true, .vrrp = true},
-    {"durable", .fast_failover = true, .vrrp = true, .synchronous = true, .aof = true},
+    {.name = PLAN_SIMPLEST_PROFILE},
+    {"fast", .fast_failover = true, .vrrp = true},
+    {PLAN_DEFAULT_PROFILE, .fast_failover = true, .vrrp = true, .synchronous = true, .aof = true},
 };
+
+/* Returns true if clients have an address at which HAProxy could serve them. */
+static bool has_front(const struct plan *plan)
+{
+    if (plan->second)
+        return plan->has.haproxy;
+    return plan->vip.ip || plan->has.vip || plan->wants_load_balancer;
+}
 
 bool plan_apply_profile(struct plan *plan, const char *name)
 {
+    /* Replacing the agent of a virtual IP would take that down. */
+    bool keeps_vip = plan->has.vip && !plan->has.vrrp;
+
     for (size_t i = 0; i < ARRAY_SIZE(profiles); i++) {
         if (!str_eq(profiles[i].name, name))
             continue;
         plan->profile = profiles[i];
-        plan->profile.vrrp &= !plan->wants_load_balancer && !plan->second;
-        plan->wants_haproxy = plan->requests_haproxy = true;
-        plan->wants_sentinel |= profiles[i].sentinel;
+        plan->profile.vrrp &= !plan->wants_load_balancer && !plan->second && !keeps_vip;
+        if (has_front(plan) && !plan->declines_haproxy)
+            plan->wants_haproxy = plan->requests_haproxy = true;
+        plan->wants_sentinel = true;
         plan->wants_fast_failover |= profiles[i].fast_failover;
         plan->wants_vrrp |= plan->profile.vrrp;
         plan->wants_synchronous |= profiles[i].synchronous;
@@ -60,21 +72,18 @@ const char *plan_profile_obstacle(const struct plan *plan)
 {
     if (!plan->profile.name)
         return nullptr;
-    if (plan->declines_haproxy)
-        return "includes HAProxy, so it cannot be combined with --no-haproxy";
-    if (plan->second)
-        return plan->has.haproxy ? nullptr
-                                 : "puts a --second Redis behind the HAProxy of the first, but the "
-                                   "cluster has none. Add it first, with --haproxy";
-    if (!plan->vip.ip && !plan->has.vip && !plan->wants_load_balancer)
-        return "needs a virtual IP, such as --address 192.0.2.10/24, or --load-balancer";
-    if (has_unrequested_fast_failover(plan))
+    if (!plan->second && has_unrequested_fast_failover(plan))
         return "has neither fast failover nor VRRP, but the cluster uses at least one, and setup "
                "removes nothing";
-    if (plan->profile.aof && plan->has.redis && !plan->has_aof)
-        return "needs `appendonly yes`, and setup does not change the redis.conf of an existing "
-               "cluster. Set it on every node, and run `redis-ha restart` first";
-    return nullptr;
+    if (!plan->profile.fast_failover)
+        return nullptr;
+    if (plan->declines_haproxy)
+        return "includes HAProxy, so it cannot be combined with --no-haproxy";
+    if (has_front(plan))
+        return nullptr;
+    return plan->second ? "puts a --second Redis behind the HAProxy of the first, but the cluster "
+                          "has none. Add it first, with --haproxy"
+                        : "needs a virtual IP, such as --address 192.0.2.10/24, or --load-balancer";
 }
 
 /* ---- What is missing ---- */
@@ -215,7 +224,7 @@ const char *plan_synchronous_obstacle(const struct plan *plan)
         return "needs at least three Redis servers, and a voter does not count. With fewer, the "
                "failure of any one would stop all writes";
     if (plan->second && !plan_extends_haproxy(plan))
-        return "needs HAProxy, which a --second Redis gets only with --profile or --haproxy";
+        return "needs a --second Redis to be behind the HAProxy of the first";
     if (!uses_haproxy || plan->declines_haproxy)
         return "needs HAProxy, because only HAProxy sends clients through redis-gate. Use "
                "--haproxy";
@@ -237,6 +246,21 @@ static bool sets_startup_wait(const struct plan *plan)
 bool plan_sets_synchronous(const struct plan *plan)
 {
     return plan->wants_synchronous && !plan->has.synchronous;
+}
+
+bool plan_lacks_aof(const struct plan *plan)
+{
+    return plan->has.redis && plan->profile.aof && !plan->has_aof;
+}
+
+bool plan_lacks_gate_only(const struct plan *plan)
+{
+    bool is_synchronous =
+        plan->wants_synchronous || (plan->has.synchronous && plan->wants_sentinel);
+
+    if (!plan->has.redis || plan->has.gate_only)
+        return false;
+    return is_synchronous && (plan->wants_sentinel || plan->has.sentinel);
 }
 
 /*
@@ -389,14 +413,14 @@ static void add_instance(const struct plan *plan, struct strlist *variables)
     const char *server = plan_server_name(plan), *second = plan->second;
 
     template_add(variables, "server", server);
+    template_add(variables, "port", text_format("%d", plan_client_port(plan)));
+    template_add(variables, "server_port", text_format("%d", plan_server_port(plan)));
     if (!second) {
-        template_add(variables, "port", text_format("%d", REDIS_PORT));
         template_add(variables, "config_name", server);
         template_add(variables, "data_name", server);
         template_add(variables, "log_name", text_format("%s-server", server));
         return;
     }
-    template_add(variables, "port", text_format("%d", plan->second_port));
     template_add(variables, "config_name", second);
     template_add(variables, "data_name", text_format("%s-%s", server, second));
     template_add(variables, "log_name", second);
@@ -554,9 +578,14 @@ static void add_reloaded(const struct plan *plan, struct strlist *variables)
 static void add_synchronous(const struct plan *plan, struct strlist *variables)
 {
     bool is_set = plan_sets_synchronous(plan);
+    const char *parameters =
+        plan->has.redis
+            ? " synchronous=true"
+            : text_format(" synchronous=true gate_only=true gate_port=%d", plan_client_port(plan));
 
     template_add_flag(variables, "updates_synchronous", is_set && plan->has.redis);
-    template_add(variables, "synchronous", is_set ? " synchronous=true" : "");
+    template_add_flag(variables, "has_gate", is_set && !plan->has.redis);
+    template_add(variables, "synchronous", is_set ? parameters : "");
     template_add_flag(variables, "sets_startup_wait", sets_startup_wait(plan));
     template_add(variables, "startup_wait",
                  sets_startup_wait(plan) ? " startup_wait=" PLAN_STARTUP_WAIT : "");

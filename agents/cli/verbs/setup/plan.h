@@ -40,10 +40,15 @@ struct plan_ids {
     const char *primitive, *clone;
 };
 
-/* A profile is shorthand for options. Every profile also includes HAProxy. */
+/* A new Redis resource gets this profile unless another is named. */
+#define PLAN_DEFAULT_PROFILE "durable"
+/* This one can be built in every cluster. */
+#define PLAN_SIMPLEST_PROFILE "standard"
+
+/* A profile is shorthand for options. Every profile also includes Sentinel. */
 struct plan_profile {
     const char *name;
-    bool sentinel, fast_failover, vrrp, synchronous;
+    bool fast_failover, vrrp, synchronous;
     bool aof; /* redis.conf has `appendonly yes`. */
 };
 
@@ -75,7 +80,8 @@ struct plan {
     bool is_voter[NODES_MAX]; /* The node provides a quorum vote, but does not run Redis. */
     bool is_proxy[NODES_MAX]; /* The node runs HAProxy and the virtual IP, and no other does. */
 
-    struct plan_profile profile; /* All zero if none was requested. */
+    struct plan_profile profile; /* All zero if none was requested for an existing Redis. */
+    bool has_default_profile;    /* The operator has named none. */
     struct plan_address vip;     /* The virtual IP for clients. */
     struct plan_address readers; /* The read-only virtual IP. */
     bool wants_haproxy, wants_sentinel;
@@ -91,7 +97,8 @@ struct plan {
     enum product_id product;  /* It gives its name to the user and the directories. */
     const char *second; /* The name of an additional Redis resource, or NULL for the first one. */
     int second_port;
-    int gate_port; /* The port that redis-gate would use. It may exceed 65535. */
+    int gate_port; /* The port that an existing Redis's gate has or would have. It may exceed 65535.
+                    */
 
     /* The programs of new resources. NULL leaves the choice to the agent. */
     const char *binary, *sentinel_binary;
@@ -103,6 +110,7 @@ struct plan {
     int64_t memory, maxmemory;    /* In bytes; 0 if unknown or not set. */
     const char *maxmemory_policy; /* NULL if it is not set. */
     bool may_have_data;           /* This node has data files, or a server that may have keys. */
+    bool runs_unused_server;      /* The distribution's unit is running, and has no keys. */
     bool has_aof;                 /* That file has `appendonly yes`. */
 
     /* The existing HAProxy. Its parameters are NULL if they are not set. */
@@ -133,6 +141,7 @@ struct plan {
         const char *down_after;   /* That parameter of Redis, or NULL. */
         bool sentinel_down_after; /* Sentinel has one of its own. */
         bool synchronous;         /* Redis has synchronous=true. */
+        bool gate_only;           /* It has gate_only=true. */
         bool ban[NODES_MAX];      /* A constraint keeps Redis off that node. */
         bool no_vote[NODES_MAX];  /* Corosync gives that node no vote. */
         bool proxy[NODES_MAX];    /* It has no vote, and the first Redis is banned from it. */
@@ -149,7 +158,7 @@ struct plan {
 };
 
 /*
- * Adds the options of a profile to the plan, in which second and wants_load_balancer must be set.
+ * Adds the options of a profile to the plan, which must have the survey and the single options.
  * Returns false if no profile has that name.
  */
 bool plan_apply_profile(struct plan *plan, const char *name);
@@ -185,6 +194,9 @@ bool plan_sets_sentinel_down_after(const struct plan *plan);
 const char *plan_synchronous_obstacle(const struct plan *plan);
 /* Returns true if the new or existing Redis resource is to get synchronous=true. */
 bool plan_sets_synchronous(const struct plan *plan);
+/* These return true if an existing Redis needs that setting, which the operator must add. */
+bool plan_lacks_aof(const struct plan *plan);
+bool plan_lacks_gate_only(const struct plan *plan);
 
 #define PLAN_STARTUP_WAIT "300" /* Seconds. */
 

@@ -5,6 +5,7 @@
  */
 #include "agents/cli/verbs/setup/plan_layout.h"
 
+#include "lib/ha/redis_resource/messages/gate_status.h"
 #include "lib/ha/text/format.h"
 
 constexpr int SENTINEL_PORT_OFFSET = 20000; /* By convention, 6379 pairs with 26379. */
@@ -122,6 +123,18 @@ const char *plan_load_balancer_obstacle(const struct plan *plan)
     return nullptr;
 }
 
+/* ---- The ports of a new Redis ---- */
+
+int plan_client_port(const struct plan *plan)
+{
+    return plan->second ? plan->second_port : REDIS_PORT;
+}
+
+int plan_server_port(const struct plan *plan)
+{
+    return plan_client_port(plan) + (plan->wants_synchronous ? GATE_PORT_OFFSET : 0);
+}
+
 /* ---- A second Redis behind HAProxy ---- */
 
 bool plan_extends_haproxy(const struct plan *plan)
@@ -138,7 +151,7 @@ size_t plan_second_ports(const struct plan *plan, int ports[PLAN_SECOND_PORTS_MA
     ports[count++] = plan->second_port + READS_PORT_OFFSET;
     ports[count++] = plan->second_port + UPSTREAM_PORT_OFFSET;
     if (plan->wants_synchronous)
-        ports[count++] = plan->gate_port;
+        ports[count++] = plan_server_port(plan);
     if (plan->wants_sentinel)
         ports[count++] = plan_second_sentinel_port(plan);
     return count;
@@ -183,7 +196,7 @@ const char *plan_extension_obstacle(const struct plan *plan)
         return "that resource exists already, and setup puts only a new one behind HAProxy";
     if (plan->vip.ip)
         return "behind HAProxy, its clients use the same address as those of the first Redis. "
-               "Omit --address";
+               "Omit --address, or add --no-haproxy";
     if (plan->outdated_config)
         return "haproxy.cfg needs generated backends. Replace it first, with --haproxy alone";
     if (plan->has_config_directory)
@@ -196,5 +209,11 @@ const char *plan_extension_obstacle(const struct plan *plan)
 
 int plan_second_sentinel_port(const struct plan *plan)
 {
-    return SENTINEL_PORT_OFFSET + plan->second_port % SENTINEL_PORT_OFFSET;
+    int port = SENTINEL_PORT_OFFSET + plan->second_port % SENTINEL_PORT_OFFSET;
+
+    if (port == plan->second_port)
+        port += UPSTREAM_PORT_OFFSET + 1;
+    while (port_owner(plan, &port, 0))
+        port++;
+    return port;
 }

@@ -29,4 +29,9 @@ size_t plan_second_ports(const struct plan *plan, int ports[PLAN_SECOND_PORTS_MA
 /* Returns the port of the Sentinel for a second Redis. */
 int plan_second_sentinel_port(const struct plan *plan);
 
+/* Returns the port of a new Redis for its clients. With synchronous=true, its gate has that. */
+int plan_client_port(const struct plan *plan);
+/* Returns the port of a new server itself, which may exceed 65535. */
+int plan_server_port(const struct plan *plan);
+
 #endif

@@ -23,7 +23,7 @@ int cli_setup(const struct cli_args *args)
     cleanup_setup_passwords struct plan_passwords passwords = {};
     cleanup_free char *configuration = nullptr;
     const char *lost_lines = "";
-    bool has_files;
+    bool has_files, has_steps;
 
     if (setup_make_plan(&plan, args) || setup_require_server_version(&plan))
         return CLI_NOT_DONE;
@@ -35,9 +35,10 @@ int cli_setup(const struct cli_args *args)
         return CLI_NOT_DONE;
     plan.tracks_installation = setup_needs_files(&plan);
     has_files = setup_needs_files(&plan) || plan_replaces_haproxy_config(&plan);
-    if (!plan_is_needed(&plan) && !has_files && strlist_lookup(&args->options, "if-needed"))
+    has_steps = has_files || plan_lacks_aof(&plan) || plan_lacks_gate_only(&plan);
+    if (!plan_is_needed(&plan) && !has_steps && strlist_lookup(&args->options, "if-needed"))
         return CLI_DONE;
-    if (!plan_is_needed(&plan) && !has_files)
+    if (!plan_is_needed(&plan) && !has_steps)
         return cli_refuse("nothing to add; the cluster already has everything that was requested.");
     if (plan_is_needed(&plan) &&
         setup_render(&plan, plan.uses_crmsh ? "cluster.crm" : "cluster.pcs", nullptr,

@@ -11,8 +11,10 @@
 #include "lib/base/file.h"
 #include "lib/base/untrusted.h"
 #include <errno.h>
+#include <limits.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #define TEMPLATE_DIR RHA_DATA_DIR "/templates"
 constexpr int TEMPLATE_MAX = 65536;
@@ -32,6 +34,17 @@ int setup_render(const struct plan *plan, const char *name, const struct plan_pa
     problem = plan_render(plan, template, passwords, out);
     xclose_memstream(out);
     return problem ? cli_refuse("%s: %s.", path, problem) : CLI_DONE;
+}
+
+const char *setup_output_file_name(const struct plan *plan)
+{
+    char path[PATH_MAX] = "";
+    struct stat status;
+    bool is_file = fstat(STDOUT_FILENO, &status) == 0 && S_ISREG(status.st_mode);
+
+    if (is_file && readlink("/proc/self/fd/1", path, sizeof(path) - 1) > 0)
+        return shell_quoted(basename(path));
+    return plan->uses_crmsh ? "redis.crm" : "redis.sh";
 }
 
 static int write_file(const struct plan *plan, const char *name,

@@ -28,4 +28,7 @@ bool setup_needs_files(const struct plan *plan);
 int setup_write_files(const struct plan *plan, const struct setup_tls *tls,
                       const struct plan_passwords *passwords, const char **lost_lines);
 
+/* Returns the shell-quoted name of the file that standard output goes to, or a suggested name. */
+const char *setup_output_file_name(const struct plan *plan);
+
 #endif

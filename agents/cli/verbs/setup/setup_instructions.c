@@ -6,29 +6,16 @@
 
 #include "agents/cli/rules/rules.h"
 #include "agents/cli/verbs/setup/plan_layout.h"
+#include "agents/cli/verbs/setup/setup_clients.h"
 #include "agents/cli/verbs/setup/setup_files.h"
 #include "agents/cli/verbs/setup/setup_programs.h"
+#include "agents/cli/verbs/setup/setup_survey.h"
+#include "lib/ha/findings/findings.h"
 #include "lib/process/interfaces.h"
-#include "lib/process/run.h"
 #include <inttypes.h>
 #include <limits.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
-
-constexpr int SYSTEMCTL_MS = 5000;
-
-/* Returns the shell-quoted name of the file that standard output goes to, or a suggested name. */
-static const char *output_file_name(const struct plan *plan)
-{
-    char path[PATH_MAX] = "";
-    struct stat status;
-    bool is_file = fstat(STDOUT_FILENO, &status) == 0 && S_ISREG(status.st_mode);
-
-    if (is_file && readlink("/proc/self/fd/1", path, sizeof(path) - 1) > 0)
-        return shell_quoted(basename(path));
-    return plan->uses_crmsh ? "redis.crm" : "redis.sh";
-}
 
 static void print_step(int *number, const char *text)
 {
@@ -235,17 +222,17 @@ static const char *firewalld_rule(const char *family, const char *element)
 /* Returns the options of firewall-cmd that open what the node with the address $ip needs. */
 static const char *firewalld_node_options(const struct plan *plan, const char *family)
 {
+    int server_port = plan->has.redis ? plan->second_port : plan_server_port(plan);
     const char *heartbeats;
 
     if (!plan->second)
         return firewalld_rule(family, "service name=redis-ha");
-    heartbeats =
-        firewalld_rule(family, text_format("port port=%d protocol=udp", plan->second_port));
+    heartbeats = firewalld_rule(family, text_format("port port=%d protocol=udp", server_port));
     if (!plan->wants_synchronous)
         return heartbeats;
-    return text_format(
-        "%s %s", heartbeats,
-        firewalld_rule(family, text_format("port port=%d protocol=tcp", plan->gate_port)));
+    return text_format("%s %s", heartbeats,
+                       firewalld_rule(family, text_format("port port=%d protocol=tcp",
+                                                          plan->second_port + GATE_PORT_OFFSET)));
 }
 
 static const char *firewalld_command(const struct plan *plan)
@@ -263,14 +250,6 @@ static const char *firewalld_command(const struct plan *plan)
         "done && firewall-cmd --reload",
         firewalld_client_options(plan), addresses,
         firewalld_node_options(plan, is_ipv6 ? "ipv6" : "ipv4"));
-}
-
-static bool is_firewalld_running(void)
-{
-    static const char *const argv[] = {"systemctl", "is-active", "firewalld", nullptr};
-    cleanup_run struct run_result result = {};
-
-    return run_program(argv, deadline_in(SYSTEMCTL_MS), &result) == 0 && result.exit_code == 0;
 }
 
 static void print_memory_note(const struct plan *plan)
@@ -311,10 +290,11 @@ static void print_notes(const struct plan *plan)
               "scheduled backups fail.\n",
               stderr);
     print_layout_notes(plan);
-    if (plan->profile.aof && plan->has.redis)
-        fputs("The profile needs `appendonly yes` on every running server. Verify that with CONFIG "
-              "GET,\nbecause setup has read only this node's default redis.conf.\n",
-              stderr);
+    if (plan->profile.fast_failover && plan->has.vip && !plan->has.vrrp)
+        fputs(
+            "The virtual IP keeps IPaddr2, so if its node is lost, it moves only after Corosync's "
+            "timeout.\nSee \"Change from IPaddr2 to VRRP\" in the documentation.\n",
+            stderr);
     if (plan->wants_fast_failover)
         print_fast_failover_note(plan);
     if (plan->wants_vrrp)
@@ -344,38 +324,80 @@ static void warn_of_foreign_subnet(const struct plan *plan, const char *ip)
             ip);
 }
 
+static void print_aof_steps(const struct plan *plan, int *step)
+{
+    const char *file =
+        plan->second ? text_format(" --file /etc/%s/%s.conf", plan_server_name(plan), plan->second)
+                     : "";
+
+    print_step(
+        step, text_format("On every server, run: redis-ha append-config 'appendonly yes'%s", file));
+    print_step(step, text_format("On one node, run: redis-ha restart --resource %s",
+                                 shell_quoted(plan->redis.primitive)));
+}
+
+/* The script does not set gate_only, because only the operator knows what the clients can reach. */
+static void print_gate_only_steps(const struct plan *plan, int *step)
+{
+    const char *redis = shell_quoted(plan->redis.primitive);
+    cleanup_strlist struct strlist hosts = {};
+    bool is_complete = setup_list_direct_clients(plan, &hosts);
+
+    print_step(step, text_format("Let the clients of Sentinel reach TCP port %d of every server's "
+                                 "node. The last step closes\n   Redis's own port to all but the "
+                                 "nodes, so send any other client of that to this port too.\n"
+                                 "   Connected to it now: %s%s.",
+                                 plan->gate_port, hosts.count ? format_list(&hosts) : "nobody",
+                                 is_complete ? "" : ", but not every server could be asked"));
+    if (setup_is_unit_active("firewalld"))
+        print_step(step, text_format("On every node with firewalld, run: firewall-cmd --permanent "
+                                     "--add-port=%d/tcp && firewall-cmd --reload",
+                                     plan->gate_port));
+    print_step(step, text_format("On one node, run: " RELOAD_COMMAND("%s", "gate_only", "true"),
+                                 redis, redis));
+}
+
+static void print_cluster_steps(const struct plan *plan, int *step)
+{
+    const char *file = setup_output_file_name(plan);
+
+    if (setup_is_unit_active("firewalld"))
+        print_step(step,
+                   text_format("On every node with firewalld, run: %s", firewalld_command(plan)));
+    if (setup_needs_files(plan))
+        print_step(step, "Copy the directory ./" OUTPUT_DIR " to /root on every node, and run "
+                         "there: sh " OUTPUT_DIR "/install.sh");
+    if (plan_adds_fencing(plan))
+        print_step(step, text_format("Review %s, and replace each " PLAN_DEVICE
+                                     " with your fence device.",
+                                     file));
+    if (plan_adds_readers(plan) && plan->has.redis)
+        print_step(step, text_format("Make sure that redis.conf contains `bind * -::*` on every "
+                                     "node, so that Redis listens on %s.",
+                                     plan->readers.ip));
+    print_load_steps(plan, file, step);
+    if (plan_adds_haproxy(plan) && plan->has.vip_on_primary)
+        print_step(step, "Switch your clients to ports 6380 and 6381 of the virtual IP. Port 6379 "
+                         "keeps working until you run\n   this setup command again, which lets "
+                         "the virtual IP run on other nodes than the primary.");
+    if (plan_installs_certificates(plan))
+        print_step(step, "On every node, delete the copies of the secrets: rm -r " OUTPUT_DIR);
+    else if (!plan->has.redis)
+        print_step(step, "On every node, delete the copies of the passwords: rm -r " OUTPUT_DIR);
+}
+
 static void print_steps(const struct plan *plan, const char *lost_lines)
 {
-    const char *file = output_file_name(plan);
     int step = 0;
 
     if (plan_replaces_haproxy_config(plan))
         print_replacement_steps(plan, lost_lines, &step);
-    if (!plan_is_needed(plan))
-        return;
-    if (is_firewalld_running())
-        print_step(&step,
-                   text_format("On every node with firewalld, run: %s", firewalld_command(plan)));
-    if (setup_needs_files(plan))
-        print_step(&step, "Copy the directory ./" OUTPUT_DIR " to /root on every node, and run "
-                          "there: sh " OUTPUT_DIR "/install.sh");
-    if (plan_adds_fencing(plan))
-        print_step(&step, text_format("Review %s, and replace each " PLAN_DEVICE
-                                      " with your fence device.",
-                                      file));
-    if (plan_adds_readers(plan) && plan->has.redis)
-        print_step(&step, text_format("Make sure that redis.conf contains `bind * -::*` on every "
-                                      "node, so that Redis listens on %s.",
-                                      plan->readers.ip));
-    print_load_steps(plan, file, &step);
-    if (plan_adds_haproxy(plan) && plan->has.vip_on_primary)
-        print_step(&step, "Switch your clients to ports 6380 and 6381 of the virtual IP. Port 6379 "
-                          "keeps working until you run\n   this setup command again, which lets "
-                          "the virtual IP run on other nodes than the primary.");
-    if (plan_installs_certificates(plan))
-        print_step(&step, "On every node, delete the copies of the secrets: rm -r " OUTPUT_DIR);
-    else if (!plan->has.redis)
-        print_step(&step, "On every node, delete the copies of the passwords: rm -r " OUTPUT_DIR);
+    if (plan_lacks_aof(plan))
+        print_aof_steps(plan, &step);
+    if (plan_is_needed(plan))
+        print_cluster_steps(plan, &step);
+    if (plan_lacks_gate_only(plan))
+        print_gate_only_steps(plan, &step);
 }
 
 void setup_print_instructions(const struct plan *plan, const struct plan_passwords *passwords,

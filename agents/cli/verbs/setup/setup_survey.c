@@ -18,15 +18,18 @@
 #include "lib/pacemaker/cib.h"
 #include "lib/pacemaker/effective.h"
 #include "lib/process/listeners.h"
+#include "lib/process/run.h"
 #include "lib/redis/conf.h"
 #include "lib/redis/info.h"
 #include <errno.h>
 #include <glob.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 
 constexpr int EMPTY_RDB_MAX = 256; /* Bytes. templates/install.sh.tmpl has the same figure. */
 constexpr int SERVER_MS = 2000;
+constexpr int SYSTEMCTL_MS = 5000;
 
 constexpr int SENTINEL_PORT = 26379;
 
@@ -348,15 +351,6 @@ static int port_param(const struct cluster_status *cib, const char *resource, co
     return text && parse_int64(text, 1, UINT16_MAX, &port) == 0 ? (int)port : fallback;
 }
 
-static void survey_synchronous(struct plan *plan, const struct cluster_status *cib)
-{
-    const char *redis = plan->redis.primitive;
-    int port = port_param(cib, redis, "port", plan->second ? plan->second_port : REDIS_PORT);
-
-    plan->has.synchronous = pacemaker_param_is_true(cib, redis, "synchronous");
-    plan->gate_port = port_param(cib, redis, "gate_port", port + GATE_PORT_OFFSET);
-}
-
 static bool names_installed_file(const struct redis_conf *conf, const char *key,
                                  enum setup_tls_file file)
 {
@@ -399,6 +393,18 @@ static int redis_port(const struct plan *plan, const struct cluster_status *cib,
     return port_param(cib, redis, "port", port);
 }
 
+static void survey_synchronous(struct plan *plan, const struct cluster_status *cib)
+{
+    const char *redis = plan->redis.primitive;
+    int port = plan->has.redis ? redis_port(plan, cib, redis) : 0;
+
+    if (!port)
+        port = plan_client_port(plan);
+    plan->has.synchronous = pacemaker_param_is_true(cib, redis, "synchronous");
+    plan->has.gate_only = pacemaker_param_is_true(cib, redis, "gate_only");
+    plan->gate_port = port_param(cib, redis, "gate_port", port + GATE_PORT_OFFSET);
+}
+
 /*
  * Lists the ports of our resources. Each Redis reserves those of HAProxy and of its gate, even if
  * it has none, because a server cannot see the haproxy.cfg of the proxy nodes.
@@ -416,12 +422,14 @@ static void survey_ports(struct plan *plan, const struct cluster_status *cib)
     for (size_t i = 0; i < servers.count; i++) {
         const char *redis = servers.item[i];
         int port = redis_port(plan, cib, redis);
+        int gate_port = port_param(cib, redis, "gate_port", port + GATE_PORT_OFFSET);
 
-        for (int offset = 0; port && offset <= UPSTREAM_PORT_OFFSET; offset++)
-            add_used_port(plan, port + offset, redis);
-        if (port)
-            add_used_port(plan, port_param(cib, redis, "gate_port", port + GATE_PORT_OFFSET),
-                          redis);
+        if (!port)
+            continue;
+        /* HAProxy's ports follow the lower of the two, which is the one for clients. */
+        for (int offset = 0; offset <= UPSTREAM_PORT_OFFSET; offset++)
+            add_used_port(plan, MIN(port, gate_port) + offset, redis);
+        add_used_port(plan, MAX(port, gate_port), redis);
     }
 }
 
@@ -593,6 +601,25 @@ static bool may_have_data(const struct plan *plan, const struct redis_conf *conf
     return runs_server_with_keys(REDIS_PORT);
 }
 
+bool setup_is_unit_active(const char *unit)
+{
+    const char *const argv[] = {"systemctl", "is-active", unit, nullptr};
+    cleanup_run struct run_result result = {};
+
+    return run_program(argv, deadline_in(SYSTEMCTL_MS), &result) == 0 && result.exit_code == 0;
+}
+
+/* templates/install.sh.tmpl stops the same units. */
+static bool runs_packaged_unit(void)
+{
+    for_each_product (product) {
+        if (setup_is_unit_active(product->name) ||
+            setup_is_unit_active(text_format("%s-server", product->name)))
+            return true;
+    }
+    return false;
+}
+
 void setup_survey_node(struct plan *plan)
 {
     static const char *const policies[] = {"noeviction",      "allkeys-lru",  "allkeys-lfu",
@@ -610,6 +637,8 @@ void setup_survey_node(struct plan *plan)
         (void)redis_conf_read(path, &user, &conf, &problem);
     plan->memory = redis_memory_limit();
     plan->may_have_data = !plan->has.redis && may_have_data(plan, conf);
+    plan->runs_unused_server =
+        !plan->has.redis && !runs_server_with_keys(REDIS_PORT) && runs_packaged_unit();
     if (!conf)
         return;
     plan->has_aof = redis_conf_equals(conf, "appendonly", "yes");

@@ -18,4 +18,7 @@ int setup_survey_cluster(struct plan *plan);
 /* Sets the fields about memory and persistence from this node and its redis.conf, if readable. */
 void setup_survey_node(struct plan *plan);
 
+/* Returns true if systemd says that a unit of this node is running. */
+bool setup_is_unit_active(const char *unit);
+
 #endif

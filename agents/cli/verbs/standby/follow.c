@@ -30,7 +30,9 @@ struct follow {
 /* Returns the replication port if the operator has named another port of a cluster, or else 0. */
 static int find_replication_port(const struct site *site)
 {
-    const int bases[] = {site->tested.server_port, REDIS_PORT};
+    /* The ports for clients follow that of the gate if that is in front of the server. */
+    const int bases[] = {site->tested.server_port - GATE_PORT_OFFSET, site->tested.server_port,
+                         REDIS_PORT};
     int port = site->login.endpoint.port;
 
     for (size_t i = 0; site->tested.is_cluster && i < ARRAY_SIZE(bases); i++)

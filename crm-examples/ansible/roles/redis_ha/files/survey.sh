@@ -128,8 +128,8 @@ conflict() {
     for unit in "$server-server" "$server"; do
         systemctl is-active "$unit" >/dev/null 2>&1 && echo "$unit.service is running" && return
     done
-    if [ -n "$(ss -Hltn 'sport = :6379 or sport = :26379')" ]; then
-        echo "port 6379 or 26379 is in use"
+    if [ -n "$(ss -Hltn 'sport = :6379 or sport = :16379 or sport = :26379')" ]; then
+        echo "port 6379, 16379 or 26379 is in use"
     elif $IS_PROXY; then
         return
     elif has_data; then
@@ -152,11 +152,17 @@ has_own_haproxy() {
 server_packages() {
     [ -z "${binary#/usr/bin/valkey-server}" ] && ! $IS_PROXY || return 0
     [ -n "$resource" ] || echo "$server${SERVER_PACKAGE#NAME}"
-    [ "$SENTINEL" != true ] || [ -x "${program%server}sentinel" ] || echo "$server${SENTINEL_PACKAGE#NAME}"
+    [ "$SENTINEL" = true ] || [ -z "$resource" ] || return 0
+    [ -x "${program%server}sentinel" ] || echo "$server${SENTINEL_PACKAGE#NAME}"
+}
+
+# A running cluster has its own profile, and its nodes have what that needs.
+default_packages() {
+    ! $HAS_DEFAULT_PROFILE || $IS_BEHIND_PROXIES || [ -n "$resource" ] || echo keepalived
 }
 
 missing_packages() {
-    for package in $PACKAGES $(server_packages | uniq); do
+    for package in $PACKAGES $(server_packages | uniq) $(default_packages); do
         is_installed "$package" || printf '%s ' "$package"
     done
 }

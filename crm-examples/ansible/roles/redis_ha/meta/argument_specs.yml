@@ -47,14 +47,14 @@ argument_specs:
         type: list
         elements: str
       redis_ha_profile:
-        description: A recommended set of options, standard, fast or durable. Other variables override it.
+        description: One of standard, fast or durable. Other variables override it. If it is empty, a new cluster is durable, and a running one stays as it is.
         type: str
         choices: ["", standard, fast, durable]
       redis_ha_haproxy:
         description: Whether HAProxy runs behind the virtual IP.
         type: bool
       redis_ha_sentinel:
-        description: Whether clients can discover the primary through Sentinel.
+        description: Whether to add Sentinel to a running cluster. A new one always has it.
         type: bool
       redis_ha_fast_failover:
         description: Whether to fail over without waiting for fencing.

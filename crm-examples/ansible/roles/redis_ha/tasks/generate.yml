@@ -62,7 +62,9 @@
 
 - name: Report why setup refused
   ansible.builtin.fail:
-    msg: "{{ redis_ha_setup.stderr or redis_ha_setup.msg }}"
+    msg: >-
+      {{ (redis_ha_setup.stderr or redis_ha_setup.msg)
+         | regex_replace('run:\\nredis-ha setup .*', 'set redis_ha_profile to standard.') }}
   when: redis_ha_setup.rc != 0
 
 - name: Protect an existing HAProxy

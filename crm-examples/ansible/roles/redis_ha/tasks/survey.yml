@@ -6,6 +6,7 @@
     SERVER: "{{ redis_ha_server }}"
     BINARY: "{{ redis_ha_binary }}"
     SENTINEL: "{{ redis_ha_sentinel | bool | lower }}"
+    HAS_DEFAULT_PROFILE: "{{ (redis_ha_profile == '') | lower }}"
     IS_PROXY: "{{ redis_ha_is_proxy | lower }}"
     IS_BEHIND_PROXIES: "{{ redis_ha_is_behind_proxies | lower }}"
     SETTINGS_FILE: "{{ redis_ha_settings_file }}"

@@ -2,6 +2,16 @@
   run_once: true
   delegate_to: "{{ redis_ha_server_host }}"
   block:
+    # Only the operator knows which clients would be disconnected.
+    - name: Leave gate_only to the operator
+      ansible.builtin.fail:
+        msg: >-
+          Everything else has been applied, but Sentinel's clients can still lose writes. Take these
+          steps, and run the playbook again. {{ steps }}
+      vars:
+        steps: "{{ redis_ha_setup.stderr | default('') | regex_search('(?s)Let the clients of Sentinel.*gate_only -v true') }}"
+      when: steps | default('', true) != ''
+
     # Pacemaker 2.1.10 and 3.0.1 time out here if a monitor's first result was degraded.
     - name: Wait until Pacemaker has started the resources
       ansible.builtin.command: crm_resource --wait --timeout=120

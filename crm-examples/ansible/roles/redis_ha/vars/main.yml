@@ -44,7 +44,7 @@ redis_ha_is_server: "{{ not redis_ha_is_proxy and redis_ha_node_name not in redi
 # A voter or a proxy node knows too little about the servers to set them up, check or restart them.
 redis_ha_server_host: "{{ (redis_ha_nodes | selectattr('votes') | rejectattr('name', 'in', redis_ha_voters) | first).host }}"
 
-# The survey adds the packages of the server and of Sentinel.
+# The survey adds the packages of the server and of Sentinel, and keepalived for the default profile.
 redis_ha_packages: >-
   {{ redis_ha_platform.packages
      + redis_ha_fence_packages
@@ -52,9 +52,17 @@ redis_ha_packages: >-
      + (['keepalived'] if redis_ha_vrrp | bool and not redis_ha_is_behind_proxies else [])
      + ([] if redis_ha_package_file else ['redis-ha-agents']) }}
 
-# --haproxy is never passed, because converting a running cluster changes the ports of its clients.
+# Where single variables take something out of a profile, the others are added to standard.
+redis_ha_keeps_durable: >-
+  {{ redis_ha_profile == 'durable' and redis_ha_fast_failover | bool and redis_ha_vrrp | bool
+     and redis_ha_synchronous | bool }}
+redis_ha_profile_option: >-
+  {{ '' if not redis_ha_profile else '--profile durable' if redis_ha_keeps_durable else '--profile standard' }}
+
+# A running cluster gets neither a profile nor --haproxy, because that could change the ports of its clients.
 redis_ha_setup_options: >-
   --address {{ redis_ha_vip | quote }}
+  {{ '' if redis_ha_resource else redis_ha_profile_option }}
   {{ '' if redis_ha_haproxy | bool else '--no-haproxy' }}
   {{ '--sentinel' if redis_ha_sentinel | bool else '' }}
   {{ '--fast-failover' if redis_ha_fast_failover | bool else '' }}
