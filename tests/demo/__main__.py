@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Deploys the `fast` profile on three lab nodes, and kills the primary.
+"""Deploys the default profile on three lab nodes, and kills the primary.
 
 The exit code is 0 only if writes resume, no write confirmed by WAIT 1 is lost, and there was no
 split-brain.

@@ -4,7 +4,7 @@
 The cluster tests use deploy() for their shared clusters, and the CI gate runs the demo on one.
 """
 
-from cluster.helpers.setup_cluster import ProfileCluster
+from cluster.helpers.setup_cluster import DEFAULT_PROFILE, DefaultCluster, ProfileCluster
 
 from .timeline import Timeline
 
@@ -13,12 +13,12 @@ RECOVERY_TIMEOUT = 90.0
 QUIET = 3.0  # Seconds without an event after which a progress line is printed
 
 
-def deploy(screen, lab, profile="fast"):
+def deploy(screen, lab, profile=DEFAULT_PROFILE):
     """Starts the lab and deploys a profile. Returns the healthy cluster."""
     with screen.step("nodes", "start corosync and Pacemaker on three nodes"):
         lab.up()
-    with screen.step("deploy", f"apply redis-ha setup --profile {profile}"):
-        cluster = ProfileCluster(lab, profile)
+    with screen.step("deploy", f"apply redis-ha setup, with the profile {profile}"):
+        cluster = DefaultCluster(lab) if profile == DEFAULT_PROFILE else ProfileCluster(lab, profile)
     with screen.step("start", "wait for one primary and two replicas"):
         cluster.wait_healthy()
         cluster.settle()

@@ -10,6 +10,7 @@ import pytest
 from cluster.helpers.labs import undeployed_cluster
 from cluster.helpers.playbook import RUN_TIMEOUT, SECRET, Playbook
 from cluster.helpers.users import ADMIN_CLI
+from documents import commands
 
 
 class Machines:
@@ -168,6 +169,8 @@ def test_an_option_is_added_without_a_restart_and_then_the_durable_profile(playb
     before = playbook.servers()
     playbook.variables.update(redis_ha_synchronous=True)
     assert playbook.preview() > 0
+    playbook.run(failure="gate_only")
+    playbook.first.run(commands("docs/how-to/synchronous.md", "Close Redis's own port")[0], timeout=120)
     playbook.run()
     assert json.loads(playbook.first.output("redis-ha --json"))["synchronous"]
     assert playbook.servers() == before

@@ -33,7 +33,7 @@ def start_server(node, *commands):
 
 def run_setup(node):
     """Returns the generated limits, and what was printed."""
-    output = node.run("mkdir -p /run/setup && cd /run/setup && redis-ha setup >redis.sh").stderr
+    output = node.run("mkdir -p /run/setup && cd /run/setup && redis-ha setup --profile standard >redis.sh").stderr
     return re.findall(r"^maxmemory (.*)", node.read("/run/setup/files/redis.conf"), re.M), output
 
 

@@ -165,7 +165,7 @@ def test_only_a_voter_may_lack_redis(node):
     try:
         generate(node)
         assert "n1 lacks redis-server" in install(node, check=False).stderr
-        node.run(f"cd {SETUP_DIR} && redis-ha setup --voter n1 >redis.sh")
+        node.run(f"cd {SETUP_DIR} && redis-ha setup --profile standard --voter n1 >redis.sh")
         install(node)
     finally:
         node.run("mv /var/redis-server /usr/bin")

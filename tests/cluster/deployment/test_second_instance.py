@@ -79,7 +79,7 @@ def test_each_instance_keeps_its_own_address(pytestconfig):
     with new_lab(pytestconfig, "second-address", token=TOKEN) as lab:
         cluster = ProfileCluster(lab, "standard")
         first, own = cluster.node("n1"), cluster.address.removesuffix("100") + "98"
-        second = "--second cache:6390 --address"
+        second = "--second cache:6390 --profile standard --no-haproxy --address"
 
         extend_setup(lab, f"redis-ha setup {second} {own}/24 >cache.sh")
         assert "nothing to add" in setup_refusal(first, f"{second} {own}/24")

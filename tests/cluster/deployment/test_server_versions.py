@@ -45,7 +45,10 @@ def deployed(pytestconfig, server):
     with new_lab(pytestconfig, "versions") as lab:
         install(lab, server)
         result = SetupCluster(
-            lab, DOCUMENT, HEADING, {DOCUMENTED_BINARY: f"{PREFIX}/bin/{server.name} {tool_option(server)}"}
+            lab,
+            DOCUMENT,
+            HEADING,
+            {DOCUMENTED_BINARY: f"{PREFIX}/bin/{server.name} --profile standard {tool_option(server)}"},
         )
         yield result
 
@@ -79,7 +82,7 @@ def test_the_given_programs_run_and_check_finds_no_error(cluster, server, report
 
 
 def test_later_runs_of_setup_keep_the_programs(cluster, server):
-    output = cluster.node("n2").output("cd $(mktemp -d) && redis-ha setup --second cache:6390 --sentinel")
+    output = cluster.node("n2").output("cd $(mktemp -d) && redis-ha setup --second cache:6390 --profile standard")
     assert f" binary={PREFIX}/bin/{server.name} user=redis config=/etc/redis/cache.conf" in output
     assert f" binary={PREFIX}/bin/{server.name.replace('server', 'sentinel')} user=redis redis=cache" in output
 
@@ -87,7 +90,7 @@ def test_later_runs_of_setup_keep_the_programs(cluster, server):
 def test_a_later_run_of_setup_requires_the_sentinel_of_that_server(cluster, server):
     node, sentinel = cluster.node("n2"), f"{PREFIX}/bin/{server.name.replace('server', 'sentinel')}"
     node.run(f"mv {sentinel} {sentinel}.hidden")
-    result = node.run("cd $(mktemp -d) && redis-ha setup --second cache:6390 --sentinel", check=False)
+    result = node.run("cd $(mktemp -d) && redis-ha setup --second cache:6390 --profile standard", check=False)
     node.run(f"mv {sentinel}.hidden {sentinel}")
     assert result.returncode == 1 and f"{sentinel} is missing" in result.stderr
 
@@ -107,7 +110,7 @@ def test_setup_refuses_an_unusable_binary(cluster, server):
         ("chmod 700 /var/other", f"{path} --second cache:6390", "the user redis cannot run"),
     ):
         node.run(preparation)
-        result = node.run(f"cd /var/other && redis-ha setup --binary {options}", check=False)
+        result = node.run(f"cd /var/other && redis-ha setup --profile standard --binary {options}", check=False)
         assert (result.returncode, result.stdout) == (1, "") and message in result.stderr, result.stderr
     assert node.output("ls /var/other") == "redis-server"
 

@@ -58,9 +58,35 @@ def test_new_cluster_accepts_writes_and_survives_a_crash(pytestconfig, tmp_path,
     assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
 
 
+@pytest.mark.parametrize(
+    ("nodes", "options", "reason"),
+    [(2, "", "three Redis servers"), (3, "--voter n3", "three Redis servers"), (3, "--no-haproxy", "includes HAProxy")],
+)
+def test_the_default_is_refused_with_a_command_that_works(pytestconfig, nodes, options, reason):
+    with new_lab(pytestconfig, "setup", nodes=nodes) as lab:
+        node = lab.node("n1")
+        node.run(f"mkdir {SETUP_DIR}")
+        refusal = node.run(f"cd {SETUP_DIR} && redis-ha setup --address {DOCUMENTED_VIP} {options}", check=False)
+        cause, loss, command = refusal.stderr.splitlines()
+        assert (refusal.returncode, refusal.stdout, node.output(f"ls -A {SETUP_DIR}")) == (1, "", "")
+        assert reason in cause and "can lose acknowledged writes" in loss and options in command
+        node.run(f"cd {SETUP_DIR} && {command}")
+        script = node.read(f"{SETUP_DIR}/redis.sh")
+        assert "ocf:redis-ha:sentinel" in script and "synchronous" not in script
+
+
+def test_the_default_is_refused_while_a_server_has_the_port_of_the_gate(pytestconfig):
+    with new_lab(pytestconfig, "setup") as lab:
+        node = lab.node("n1")
+        node.run("redis-server --daemonize yes --save '' --dir /tmp")
+        lab.wait(lambda: node.output("redis-cli SET key 1"), 30, "the server has a key")
+        refusal = node.run(f"cd $(mktemp -d) && redis-ha setup --address {DOCUMENTED_VIP}", check=False)
+        assert (refusal.returncode, refusal.stdout) == (1, "") and "needs port 6379 for redis-gate" in refusal.stderr
+
+
 def test_crmsh_finds_no_timeout_below_our_own_advice(pytestconfig):
     with new_lab(pytestconfig, "setup") as lab:
-        run_setup(lab, f"redis-ha setup --profile durable --crmsh --address {DOCUMENTED_VIP} >redis.crm")
+        run_setup(lab, f"redis-ha setup --crmsh --address {DOCUMENTED_VIP} >redis.crm")
         assert "advised" not in lab.node("n1").output("crm configure verify 2>&1", check=False)
 
 
@@ -88,7 +114,7 @@ def assert_untrusted_directories_are_refused(node):
         "/tmp/taken",
         "/tmp/linked",
     ):
-        result = node.run(f"cd {directory} && redis-ha setup", check=False)
+        result = node.run(f"cd {directory} && redis-ha setup --profile standard", check=False)
         assert result.returncode == 1 and result.stderr.startswith("Not done: ") and not result.stdout, result
     node.run("! ls /root/auth /root/install.sh && ! find /tmp -path '*/files/*' | grep .")
 
@@ -189,7 +215,7 @@ def cib_snapshot(lab):
 @pytest.mark.parametrize("crmsh", [False, True])
 def test_setup_does_not_affect_other_services(pytestconfig, tmp_path, crmsh):
     """Only stickiness keeps the database on its node, and two existing resources have the IDs that setup prefers."""
-    (command,) = commands(GUIDE, "With Sentinel")
+    (command,) = commands(GUIDE, WITH_HAPROXY)
     with new_lab(pytestconfig, "guest") as lab:
         lab.node("n1").run(f"set -e{OTHER_SERVICES}", timeout=180)
         before = cib_snapshot(lab)

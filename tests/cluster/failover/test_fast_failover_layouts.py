@@ -67,7 +67,7 @@ def test_two_nodes_are_refused_and_reported(pytestconfig):
     """two_node with requires=quorum lets both sides be promoted."""
     with new_lab(pytestconfig, "fast-two", nodes=2) as lab:
         first = lab.node("n1")
-        refusal = first.run("cd /root && redis-ha setup --fast-failover", check=False)
+        refusal = first.run("cd /root && redis-ha setup --profile standard --fast-failover", check=False)
         assert (refusal.returncode, refusal.stdout) == (1, "") and "at least three nodes" in refusal.stderr
 
         run_setup(lab, SETUP.replace(" --fast-failover", ""))

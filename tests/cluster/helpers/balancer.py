@@ -60,7 +60,7 @@ class BalancedCluster(SetupCluster):
 
     def __init__(self, lab, profile):
         proxies = "".join(f" --proxy {node.name}" for node in lab.proxies)
-        super().__init__(lab, GUIDE, HEADING, {"--profile fast": f"--profile {profile}{proxies}"})
+        super().__init__(lab, GUIDE, HEADING, {" setup ": f" setup --profile {profile}{proxies} "})
         self.profile = profile
         self.address = self.example.vip = lab.client.address
         self.balancer = Balancer(lab, self.fronts())

@@ -24,6 +24,7 @@ class SentinelClient:
             )
         self.writes, self.failures = [], []
         self.confirmed = {}  # {write number: (reply time, server)} for writes confirmed by a replica
+        self.acknowledged = []  # The numbers of all writes that got a reply
         self._read = self._number = 0
 
     def end(self):
@@ -49,6 +50,7 @@ class SentinelClient:
             self.failures.append((float(sent), float(replied), rest))
             return
         self.writes.append((float(sent), float(replied), server))
+        self.acknowledged.append(self._number)
         if int(rest) > 0:
             self.confirmed[self._number] = float(replied), server
 
@@ -68,9 +70,14 @@ class SentinelClient:
         records = list(self.confirmed.values())
         return [late - early for (early, old), (late, new) in zip(records, records[1:]) if new != old]
 
-    def lost(self):
-        """Returns the numbers of the confirmed writes that are missing."""
-        numbers = list(self.confirmed)
+    def longest_pause(self, since):
+        """Returns the most seconds between two acknowledgments, of which the second came after `since`."""
+        times = [replied for _, replied, _ in self.writes]
+        return max(late - early for early, late in zip(times, times[1:]) if late >= since)
+
+    def lost(self, numbers=None):
+        """Returns those of the given writes that are missing. The default is the confirmed ones."""
+        numbers = list(self.confirmed if numbers is None else numbers)
         return [
             number for start in range(0, len(numbers), 1000) for number in self._missing(numbers[start : start + 1000])
         ]

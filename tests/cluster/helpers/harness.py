@@ -33,6 +33,8 @@ STATS_SOCKET = "/run/haproxy/admin.sock"
 RELOADED = "/run/redis-ha/haproxy/haproxy/instance"  # It has the token of the last reload.
 CRASH_HISTORY = "/run/redis-ha/redis/redis/crashes"  # A third crash within ten minutes leaves a server stopped.
 CRASH_HISTORIES = "/run/redis-ha/redis/*/crashes"  # Those of all Redis resources
+ADMITTED = "/run/redis-ha/redis/redis/admitted"
+GATE_OFFSET = 10000
 HEALTHY_WITHIN = 180.0
 # The exit reasons with which the deep monitors of HAProxy and Sentinel report a fault of other nodes or servers
 NO_PRIMARY_OR_QUORUM = re.compile(
@@ -75,7 +77,8 @@ def _effective_elements(configuration):
 class Cluster:
     """A lab on which a profile, the three-node example or a similar cluster, is deployed."""
 
-    redis_port, reads_port = REDIS, READS
+    node_port = REDIS  # Where clients reach a server at its node's address, through the gate if that has the port
+    reads_port = READS
     writes_port = WRITES  # On the virtual IP
     master_name = "mymaster"  # Sentinel's name for the primary
     clones = CLONES
@@ -84,6 +87,21 @@ class Cluster:
         self.lab, self.example = lab, example
         self.node, self.wait = lab.node, lab.wait
         self.baseline = self.initial_failures = None  # Set by record_baseline()
+
+    @cached_property
+    def redis_port(self):
+        """The servers' own port."""
+        return REDIS + GATE_OFFSET if self.gate_port == REDIS else REDIS
+
+    @cached_property
+    def gate_port(self):
+        query = ["cibadmin", "--query", "--xpath", "//primitive[@id='redis']//nvpair[@name='gate_port']"]
+        found = re.search(r'value="(\d+)"', self.lab.nodes_on()[0].run(query, check=False).stdout)
+        return int(found[1]) if found else REDIS + GATE_OFFSET
+
+    def is_filtered(self, node):
+        """Returns true if only the nodes can connect to the server of a node."""
+        return self.redis_port != REDIS or Path(f"/proc/{node.pid}/root{ADMITTED}").exists()
 
     def servers_on(self):
         """Returns the running nodes that have Redis."""
@@ -206,10 +224,10 @@ class Cluster:
         self.__dict__.pop("admin_password", None)
 
     def redis(self, node, *args):
-        """Sends an administrator's command from the client host to the server of a node, and returns the reply."""
+        """Sends an administrator's command to the server of a node, and returns the reply."""
         if not self.admin_password:
-            return self._cli(self.node(node).address, REDIS, args)
-        return self._cli(self.node(node).address, REDIS, ("--user", ADMIN, *args), self.admin_password)
+            return self._cli(self.node(node).address, self.redis_port, args)
+        return self._cli(self.node(node).address, self.redis_port, ("--user", ADMIN, *args), self.admin_password)
 
     def sentinel(self, node, *args):
         """Sends a SENTINEL subcommand to the Sentinel of a node, and returns the reply."""
@@ -244,13 +262,19 @@ class Cluster:
         """Sends a command through the virtual IP, retrying until it succeeds, and returns the reply."""
         return self.wait(lambda: [self.via_vip(*args)], 60, f"a reply to {args[0]}")[0]
 
+    def _past_filter(self, host, port):
+        """Returns the prefix that runs a command in a server's own network, if gate_only keeps clients from it."""
+        for node in self.lab.nodes_on():
+            if (node.address, self.redis_port) == (host, port) and self.is_filtered(node):
+                return ["nsenter", "--target", node.pid, "--net"]
+        return []
+
     def _cli(self, host, port, args, password=True):
         """`password` may be True for that of the applications, or False for none."""
         password = self.example.password if password is True else password
         env = {"REDISCLI_AUTH": password} if password else {}
-        text = self.lab.client.output(
-            ["timeout", "10", "redis-cli", "-h", host, "-p", port, *args], env=env, timeout=30
-        )
+        command = [*self._past_filter(host, port), "timeout", "10", "redis-cli", "-h", host, "-p", port, *args]
+        text = self.lab.client.output(command, env=env, timeout=30)
         if text.startswith(ERRORS):
             raise LabError(f"{host}:{port}: {text}")
         return text
@@ -410,7 +434,8 @@ class Cluster:
 
     def wait_sentinels_report(self, primary, deadline=30.0):
         """Waits until every Sentinel reports the given node as the primary."""
-        expected = f"{self.node(primary).address}\n{REDIS}"
+        port = self.gate_port if self.is_filtered(self.node(primary)) else REDIS
+        expected = f"{self.node(primary).address}\n{port}"
         self.wait(
             lambda: all(
                 self.sentinel(node.name, "GET-MASTER-ADDR-BY-NAME", "mymaster") == expected
@@ -598,7 +623,7 @@ class Cluster:
         return Observer(
             self.lab.client,
             write_to,
-            {n.name: (n.address, self.redis_port) for n in self.lab.servers},
+            {n.name: (n.address, self.node_port) for n in self.lab.servers},
             self.example.password_file,
             patience=self.lab.patience,
             read_from=self.reads_port and (write_to[0], self.reads_port),

@@ -38,7 +38,7 @@ class Ledger:
     @contextmanager
     def connection(self, host, **timeouts):
         with self.cluster.lab.client.network():
-            connection = Connection((host, self.cluster.redis_port), **timeouts)
+            connection = Connection((host, self.cluster.node_port), **timeouts)
         with closing(connection):
             connection.call("AUTH", self.user, self.cluster.password)
             yield connection

@@ -71,7 +71,7 @@ def write_keys(connection, prefix, numbers):
 def fill(cluster, primary, keys):
     """Writes values of VALUE_BYTES directly to the primary, unless it has them."""
     value = os.urandom(VALUE_BYTES // 2).hex()
-    with connect(cluster, (cluster.node(primary).address, cluster.redis_port)) as connection:
+    with connect(cluster, (cluster.node(primary).address, cluster.node_port)) as connection:
         if connection.call("EXISTS", f"data:{keys - 1}"):
             return
         for first in range(0, keys, BATCH):

@@ -15,18 +15,17 @@ ROLES = ("holder", "primary", "both", "neither")
 COROSYNC = "udp dport 5405 accept"
 # Connection tracking may take VRRP for established, if both nodes have held the address before.
 ESTABLISHED = "meta l4proto != 112 ct state established,related accept"
-GATE = 16379
 
-# The hook and the nftables rules of each filter.
+# The hook and the nftables rules of each filter. REDIS and GATE stand for those ports.
 FILTERS = {
     "no-receive": ("input", f"{COROSYNC}; drop"),
     "no-send": ("output", f"{COROSYNC}; drop"),
     "no-new": ("input", f"{COROSYNC}; {ESTABLISHED}; drop"),
     "rejects-new": ("input", f"{COROSYNC}; {ESTABLISHED}; reject"),
-    "redis-port": ("input", "tcp dport 6379 tcp flags syn / syn,ack drop"),
-    "gate-port": ("input", f"tcp dport {GATE} drop"),
+    "redis-port": ("input", "tcp dport REDIS tcp flags syn / syn,ack drop"),
+    "gate-port": ("input", "tcp dport GATE drop"),
     "lossy": ("output", f"{COROSYNC}; numgen random mod 2 0 drop"),
-    "no-connect": ("output", f"tcp dport {{ 6379, {GATE} }} drop"),
+    "no-connect": ("output", "tcp dport { REDIS, GATE } drop"),
 }
 FAULTS = (*FILTERS, "no-address")
 
@@ -48,8 +47,11 @@ def track_connections(node):
 
 
 @contextmanager
-def filtered(node, fault, interface):
+def filtered(node, fault, interface, cluster=None):
+    """The filters that name a port need the cluster."""
     hook, rules = FILTERS[fault]
+    if cluster:
+        rules = rules.replace("REDIS", str(cluster.redis_port)).replace("GATE", str(cluster.gate_port))
     others = f"{hook[0]}ifname != {interface} accept; " if interface else ""
     node.run(
         ["nft", f"table inet partial {{ chain {hook} {{ type filter hook {hook} priority 0; {others}{rules}; }}; }}"]
@@ -81,7 +83,9 @@ def without_address(cluster, node, interface):
 def broken(cluster, fault, name=BROKEN, interface="eth0"):
     """Returns a context in which a node has one of the FAULTS. Without an interface, a filter covers loopback too."""
     node = cluster.node(name)
-    return without_address(cluster, node, interface) if fault == "no-address" else filtered(node, fault, interface)
+    if fault == "no-address":
+        return without_address(cluster, node, interface)
+    return filtered(node, fault, interface, cluster)
 
 
 def wait_ok(cluster):
@@ -107,7 +111,8 @@ def placement(cluster):
     primary = report(cluster, "n2")["primary"]
     if not primary:
         return None, None, cluster.vip_holders()
-    info = cluster.node(primary).output("timeout 3 redis-cli INFO replication", env={"REDISCLI_AUTH": cluster.password})
+    query = f"timeout 3 redis-cli -p {cluster.redis_port} INFO replication"
+    info = cluster.node(primary).output(query, env={"REDISCLI_AUTH": cluster.password})
     return primary, next(line for line in info.split() if line.startswith("master_replid:")), cluster.vip_holders()
 
 

@@ -101,6 +101,7 @@ class Playbook:
         }
         self.variables = {
             "ansible_python_interpreter": PYTHON,
+            "redis_ha_profile": "fast",
             "redis_ha_vip": f"{self.vip}/24",
             "redis_ha_password": PASSWORD,
             "redis_ha_fence_packages": [],

@@ -16,7 +16,7 @@ class ProxyCluster(SetupCluster):
     def __init__(self, lab, profile, options=""):
         """`options` are added to the command."""
         names = {f"--proxy p{number}": f"--proxy {node.name}" for number, node in enumerate(lab.proxies, 1)}
-        super().__init__(lab, GUIDE, HEADING, {"--profile fast": f"--profile {profile} {options}", **names})
+        super().__init__(lab, GUIDE, HEADING, {" setup ": f" setup --profile {profile} {options} ", **names})
         self.profile = profile
 
 

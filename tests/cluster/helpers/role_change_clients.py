@@ -120,7 +120,7 @@ class Clients:
             process.wait()
 
     def direct(self, node):
-        return self.cluster.node(node).address, self.cluster.redis_port
+        return self.cluster.node(node).address, self.cluster.node_port
 
     def start(self, behaviour, address, *command):
         process = self.cluster.lab.client.popen(

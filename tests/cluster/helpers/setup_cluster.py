@@ -6,7 +6,7 @@ import re
 from contextlib import contextmanager
 
 from cluster.helpers.example import REDIS, ConfigFiles
-from cluster.helpers.harness import CLONES, HEALTHY_WITHIN, Cluster
+from cluster.helpers.harness import CLONES, GATE_OFFSET, HEALTHY_WITHIN, Cluster
 from cluster.helpers.labs import new_lab
 from cluster.helpers.setup_steps import DOCUMENTED_VIP, read_only_vip, run_setup
 from cluster.helpers.users import ADMIN, ADMIN_AUTH, with_one_password
@@ -14,6 +14,7 @@ from documents import commands
 
 GUIDE = "docs/how-to/setup.md"
 WITH_HAPROXY, WITHOUT_HAPROXY = "With HAProxy", "Without HAProxy"
+DEFAULT_PROFILE = "durable"
 PROFILES = ("fast", "standard", "durable")
 TOKEN = 3  # Corosync's token timeout in the tutorial, in seconds
 CONF = "/etc/redis/redis.conf"
@@ -36,6 +37,7 @@ class SetupCluster(Cluster):
         for name, text in result.files.items():
             (directory / name).write_text(text)
         super().__init__(lab, ConfigFiles(directory, result.address, result.password))
+        self.gate_port = REDIS if "gate_port=6379" in result.script else REDIS + GATE_OFFSET
         self.address, self.password = result.address, result.password
         self.names = [node.name for node in lab.nodes]
         self.clones = tuple(clone.get("id") for clone in self.crm_mon().iter("clone") if clone.get("id") in CLONES)
@@ -50,6 +52,15 @@ class ProfileCluster(SetupCluster):
             lab, GUIDE, "Choose a profile", {"--profile fast": f"--profile {profile}", DOCUMENTED_VIP: vip}
         )
         self.profile = profile
+
+
+class DefaultCluster(SetupCluster):
+    """The unmodified output of `redis-ha setup --address`. The lab should have the tutorial's TOKEN."""
+
+    profile = DEFAULT_PROFILE
+
+    def __init__(self, lab):
+        super().__init__(lab, GUIDE, "Create the default cluster")
 
 
 class OnePasswordCluster(ProfileCluster):
@@ -77,17 +88,14 @@ def remove_admin(cluster):
 
 
 class TutorialCluster(SetupCluster):
-    """The cluster of the tutorial, for tests of `redis-ha` itself.
+    """The nodes of the tutorial with an asynchronous profile, for tests of `redis-ha` itself.
 
     Its health check relies on `redis-ha --json` and writes no key, so tests can count keys.
     """
 
     def __init__(self, lab, fast=True):
-        """Unless `fast`, the cluster has the defaults of `setup`: it uses IPaddr2 and waits for fencing."""
-        if fast:
-            super().__init__(lab, "docs/tutorial.md", "4. Configure Redis")
-        else:
-            super().__init__(lab, "docs/how-to/setup.md", WITH_HAPROXY)
+        """Unless `fast`, the profile is `standard`: it uses IPaddr2 and waits for fencing."""
+        super().__init__(lab, GUIDE, "Choose a profile" if fast else WITH_HAPROXY)
         self.conf = self.node("n1").read(CONF)
         self.maxmemory = self.info(self.wait_healthy(), "memory")["maxmemory"]
 

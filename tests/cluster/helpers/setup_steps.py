@@ -10,7 +10,7 @@ from cluster.helpers.pcs_scripts import apply_script
 DOCUMENTED_VIP, DOCUMENTED_READ_ONLY_VIP = "192.0.2.10/24", "192.0.2.20/24"  # As in the documentation
 SETUP_DIR, SSH = "/tmp/setup", "/tmp/by-ssh"
 STEP_COMMAND = re.compile(
-    r"^\d+\. .*: ((?:sh|crm|crm_resource|redis-ha prepare-reload|firewall-cmd|rm) .*)$", re.M
+    r"^\d+\. .*: ((?:sh|crm|crm_resource|redis-ha (?:prepare-reload|append-config|restart)|firewall-cmd|rm) .*)$", re.M
 )  # The command at the end of a step.
 TIMEOUT = 300.0
 
@@ -21,6 +21,7 @@ class SetupResult:
     password: str
     output: str  # Standard error of `setup`
     files: dict  # The text of each generated file, by name
+    script: str  # Its standard output
 
 
 def run_setup(lab, command, has_fence_device=True, reuses_result=False, nodes=None):
@@ -53,11 +54,11 @@ def run_setup(lab, command, has_fence_device=True, reuses_result=False, nodes=No
     secrets = first.output("sed -n 's/^[a-z_]*password //p' /etc/redis-ha/*auth")
     for node in nodes:
         node.run(f"cd {SETUP_DIR} && {remove} && ! grep -rFf - .", input=secrets)
-    return SetupResult(address, password, output, files)
+    return SetupResult(address, password, output, files, first.read(f"{SETUP_DIR}/{name}"))
 
 
 def extend_setup(lab, command):
-    """Runs another setup command in a cluster made by run_setup(), and carries out any printed steps."""
+    """Runs another setup command in a cluster made by run_setup(), carries out any printed steps, and returns them."""
     first = lab.node("n1")
     first.run(["mkdir", "-p", SETUP_DIR])  # It is lost when the node reboots.
     first.run(["rm", "-rf", f"{SETUP_DIR}/files"])
@@ -67,8 +68,12 @@ def extend_setup(lab, command):
             _install(lab.nodes, first, command)
         elif command.startswith("firewall-cmd"):
             _run_on_all(lab, command)
+        elif command.startswith("redis-ha append-config"):
+            for node in lab.servers:
+                node.run(command, timeout=TIMEOUT)
         else:
             first.run(f"cd {SETUP_DIR} && {command}", timeout=TIMEOUT)
+    return output
 
 
 def run_with_fake_ssh(lab, name, command):

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Common client libraries find the primary through Sentinel across failovers and switchovers.
 
-     client: redis-py, Perl's Redis, go-redis, ioredis, node-redis -- GET-MASTER-ADDR-BY-NAME --> any Sentinel
+     client: Python, Perl, Go, Node.js, Ruby and PHP -- GET-MASTER-ADDR-BY-NAME --> any Sentinel
         |
         +--> primary: killed, moved with pcs, or moved with redis-ha
 
@@ -20,15 +20,40 @@ import pytest
 
 from cluster.helpers.clients import PROGRAMS, SentinelClient
 from cluster.helpers.example import REDIS
+from cluster.helpers.faults import crash, hang, power_loss
+from cluster.helpers.outages import power_cycle_all
+from cluster.helpers.synchronous_kit import wait_counted
 
 MOVES, SEED = 9, 21  # This seed draws each kind of change three times.
 RECONNECT_TIMEOUT_S = 60
-PACKAGES = {"redis-py": "python3-redis", "perl-redis": "libredis-perl", "go-redis": "golang-gopkg-redis.v5-dev"}
+PACKAGES = {
+    "redis-py": "python3-redis",
+    "perl-redis": "libredis-perl",
+    "go-redis": "golang-gopkg-redis.v5-dev",
+    "redis-rb": "ruby-redis",
+    "phpredis": "php-redis",
+}
 
 
-def crash(cluster, old):
-    cluster.kill_redis(old)
+def frozen_node(cluster, old):
+    """The node resumes as a primary, because it is not fenced."""
+    cluster.node(old).freeze()
     cluster.wait_promoted_elsewhere(old)
+    cluster.node(old).thaw()
+    cluster.lab.wait_online()
+
+
+def unfenced_partition(cluster, old):
+    """Clients can reach both sides, for long enough that they have all left the minority."""
+    cluster.node(old).cut()
+    cluster.wait_promoted_elsewhere(old)
+    time.sleep(5)
+    cluster.lab.heal()
+    cluster.lab.wait_online()
+
+
+def site_outage(cluster, _):
+    power_cycle_all(cluster)
 
 
 def moved_by_pcs(cluster, old):
@@ -62,6 +87,8 @@ def clients(cluster, tmp_path, pytestconfig):
         "go-redis": [go_redis(tmp_path)],
         "ioredis": [PROGRAMS / "node_js", "ioredis"],
         "node-redis": [PROGRAMS / "node_js", "redis"],
+        "redis-rb": [PROGRAMS / "redis_rb"],
+        "phpredis": [PROGRAMS / "phpredis"],
         **{Path(program).name: [program] for program in pytestconfig.getoption("--client")},
     }
     cluster.wait_healthy()
@@ -99,3 +126,37 @@ def test_clients_reconnect_after_every_change_of_primary(cluster, clients, repor
             f" max {max(client.pauses()):.1f} s"
         )
     assert {client.name: client.lost() for client in clients} == {client.name: [] for client in clients}
+
+
+@pytest.mark.profiles("durable")
+@pytest.mark.parametrize(
+    "fault", [crash, hang, moved_by_redis_ha, unfenced_partition, power_loss, frozen_node, site_outage]
+)
+def test_the_default_loses_no_acknowledged_write(cluster, clients, observed, fault, report_figure):
+    """A write counts as soon as it has a reply, whatever WAIT has returned. The observer uses the virtual IP."""
+
+    def wait_for_writes(since):
+        for client in clients:
+            cluster.wait(
+                lambda client=client: any(client.has_written(server, since) for server in servers),
+                RECONNECT_TIMEOUT_S,
+                f"{client.name} writes",
+            )
+
+    servers = [f"{node.address}:{cluster.redis_port}" for node in cluster.lab.nodes]
+    old = wait_counted(cluster)
+    wait_for_writes(0)
+    cluster.set_property("stonith-enabled", "true" if fault is power_loss else "false")
+    start = time.time()
+    fault(cluster, old)
+    wait_counted(cluster)
+    wait_for_writes(time.time())
+    cluster.set_property("stonith-enabled", "true")
+    cluster.cleanup()
+
+    for client in clients:
+        client.end()
+    pauses = ", ".join(f"{client.name} {client.poll().longest_pause(start):.1f} s" for client in clients)
+    report_figure(f"longest pause of Sentinel's clients after {fault.__name__}: {pauses}")
+    lost = {client.name: client.lost(client.acknowledged) for client in clients}
+    assert lost == {client.name: [] for client in clients}

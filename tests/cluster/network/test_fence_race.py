@@ -32,7 +32,7 @@ PARTITION = """table ip race {{
 @pytest.fixture(scope="module")
 def lab(pytestconfig):
     with new_lab(pytestconfig, "race", nodes=2, token=TOKEN) as lab:
-        lab.created = run_setup(lab, "redis-ha setup --address 192.0.2.10/24 >redis.sh")
+        lab.created = run_setup(lab, "redis-ha setup --address 192.0.2.10/24 --profile standard >redis.sh")
         yield lab
 
 

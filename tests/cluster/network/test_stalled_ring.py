@@ -21,7 +21,6 @@ TOKEN_S = 30
 @pytest.fixture(scope="module")
 def _stalling(pytestconfig):
     with cluster_from_setup(pytestconfig, "stall", "With fast failover") as cluster:
-        extend_setup(cluster.lab, "redis-ha setup --sentinel --fast-failover >redis.sh")
         set_token(cluster, TOKEN_S)
         yield cluster
 

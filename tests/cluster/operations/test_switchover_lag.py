@@ -47,7 +47,7 @@ def writing(cluster, host):
     with cluster.node("n1").popen(
         ["python3", "-c", WRITER], text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE
     ) as writer:
-        print(host, cluster.redis_port, cluster.example.password, file=writer.stdin, flush=True)
+        print(host, cluster.node_port, cluster.example.password, file=writer.stdin, flush=True)
         assert writer.stdout.readline() == "writing\n"
         yield seen
         written = int(cluster.via_vip_retrying("GET", "counter"))

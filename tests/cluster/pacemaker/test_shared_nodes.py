@@ -32,6 +32,7 @@ def cluster(pytestconfig):
         cluster.wait_healthy()
         cluster.settle()
         extend_setup(lab, *commands("docs/how-to/setup.md", "Add a second Redis instance"))
+        cluster.pcs("resource", "delete", "sentinel-2-clone")  # These tests configure the Sentinels themselves.
         yield cluster
         cluster.pcs("resource", "delete", "second-clone")
         cluster.wait(lambda: len(cluster.processes("n1", "redis-watch")) == 1, 60, "the second resource has stopped")

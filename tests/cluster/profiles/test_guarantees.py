@@ -36,10 +36,11 @@ def test_profile_is_healthy_and_survives_a_crash(cluster, profile):
     primary = cluster.wait_healthy()
     cluster.wait_attributes("redis-status", {**dict.fromkeys(NODES, "replica"), primary: "primary"})
     cluster.wait_attributes("haproxy-status", dict.fromkeys(NODES, "up"))
-    cluster.wait_attributes("sentinel-status", {} if profile == "durable" else dict.fromkeys(NODES, "ok"))
+    cluster.wait_attributes("sentinel-status", dict.fromkeys(NODES, "ok"))
     assert cluster.initial_failures == []
     assert cluster.uses_vrrp() == (profile != "standard")
     cluster.wait(lambda: report(cluster, primary)["state"] == "ok", 60, "the status is OK")
+    assert report(cluster, primary)["profile"] == profile
     assert [each for each in report(cluster, primary, "check")["findings"] if each["severity"] == "error"] == []
     assert Demo(Screen(), cluster).play()
 
@@ -168,7 +169,6 @@ def test_no_promotion_after_a_full_outage_until_the_newest_data_is_back(unfenced
     assert unfenced.via_vip_retrying("GET", "newest") == newest
 
 
-@pytest.mark.profiles("fast", "standard")
 def test_sentinels_report_the_new_primary_and_never_promote(cluster, observed):
     promotions = cluster.promotions_by_sentinel()
     old = cluster.wait_healthy()

@@ -98,7 +98,7 @@ def test_the_manifest_is_empty(cluster, ledger):
 def test_a_clean_stop_does_not_vouch_for_later_damage(cluster, ledger):
     """The damaged replica has confirmed none of the last writes, so its AOF still has its extent."""
     primary, node = cluster.promoted(), cluster.node(cluster.replicas()[0])
-    with dropping(node, input="tcp dport 16379 meta length > 100"):
+    with dropping(node, input=f"tcp dport {cluster.gate_port} meta length > 100"):
         ledger.write(WRITES)
         orderly_stop(cluster)
     damage(node, "end-zeroed")

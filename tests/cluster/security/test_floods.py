@@ -11,7 +11,7 @@ import pytest
 from cluster.helpers.example import READS, REDIS, SENTINEL, WRITES
 from cluster.helpers.findings import report
 
-REPLICATION, GATE = 6383, 16379
+REPLICATION = 6383
 
 # This keeps 400 connections to each target open, and replaces those that are closed. A quarter each is idle, sends a
 # command very slowly, sends half the greeting of a gate, or sends all of it.
@@ -62,17 +62,15 @@ def flood(cluster, targets):
 
 
 @pytest.mark.profiles("durable", "fast")
-def test_every_port_serves_others_during_a_flood(cluster, profile):
-    own_port = GATE if profile == "durable" else SENTINEL
+def test_every_port_serves_others_during_a_flood(cluster):
     targets = [(cluster.example.vip, port) for port in (WRITES, READS, REPLICATION)]
-    targets += [(node.address, port) for node in cluster.lab.nodes for port in (REDIS, own_port)]
+    targets += [(node.address, port) for node in cluster.lab.nodes for port in (REDIS, SENTINEL)]
     with flood(cluster, targets):
         for _ in range(2):
             assert cluster.via_vip("SET", "key", "value") == "OK"
             assert cluster.via_vip("PING", port=READS) == cluster.via_vip("PING", port=REPLICATION) == "PONG"
             cluster.node("n1").run("redis-ha switchover", timeout=120)
             primary = cluster.wait_healthy()
-            if profile == "fast":
-                cluster.wait_sentinels_report(primary)
+            cluster.wait_sentinels_report(primary)
             cluster.wait(lambda: report(cluster, "n1")["state"] == "ok", 60, "the state is OK")
             cluster.settle()

@@ -62,28 +62,28 @@ def assert_generated_server_accepts(lab, password):
     ids=["notepad", "auth-file", "redis.conf", "quoted", "longest"],
 )
 def test_setup_reads_every_form(lab, text, password):
-    assert setup_with(lab, text, "redis-ha setup --client-auth given").returncode == 0
+    assert setup_with(lab, text, "redis-ha setup --profile standard --client-auth given").returncode == 0
     assert_generated_server_accepts(lab, password)
 
 
 def test_a_second_setup_keeps_a_password_that_needs_quotes(lab):
-    command = "redis-ha setup --client-auth given && rm files/redis.conf && redis-ha setup"
+    command = "redis-ha setup --profile standard --client-auth given && rm files/redis.conf && redis-ha setup --profile standard"
     assert setup_with(lab, LONGEST_QUOTED, command).returncode == 0
     assert_generated_server_accepts(lab, LONGEST)
 
 
 def test_setup_reads_the_documented_example(lab):
     (text,) = sample_output("docs/how-to/passwords.md", "Forms of a password")
-    assert setup_with(lab, text, "redis-ha setup --client-auth given").returncode == 0
+    assert setup_with(lab, text, "redis-ha setup --profile standard --client-auth given").returncode == 0
     assert_generated_server_accepts(lab, '"quoted" and\N{NO-BREAK SPACE}more')
 
 
 @pytest.mark.parametrize(
     "command",
     [
-        "cat given | redis-ha setup --client-auth /dev/stdin",
-        "redis-ha setup --client-auth <(cat given)",
-        "mkfifo fifo && { timeout 60 cp given fifo & redis-ha setup --client-auth fifo; }",
+        "cat given | redis-ha setup --profile standard --client-auth /dev/stdin",
+        "redis-ha setup --profile standard --client-auth <(cat given)",
+        "mkfifo fifo && { timeout 60 cp given fifo & redis-ha setup --profile standard --client-auth fifo; }",
     ],
     ids=["stdin", "substitution", "fifo"],
 )
@@ -102,7 +102,7 @@ def test_setup_reads_a_pipe(lab, command):
     ],
 )
 def test_setup_refuses_with_the_cause_and_writes_nothing(lab, source, cause):
-    result = setup_with(lab, 'password "hunter2"\n', f"redis-ha setup --client-auth {source}")
+    result = setup_with(lab, 'password "hunter2"\n', f"redis-ha setup --profile standard --client-auth {source}")
     assert (result.returncode, result.stdout, result.stderr.count("\n")) == (1, "", 1)
     assert cause in result.stderr and "hunter2" not in result.stderr
     assert lab.node("n1").output("ls /run/given") == "given"

@@ -13,12 +13,14 @@ SERVER = f"{BIN}/redis-server"
 @pytest.fixture(scope="module")
 def node(pytestconfig):
     with new_lab(pytestconfig, "setup-paths", nodes=1) as lab:
-        run_setup(lab, "redis-ha setup >redis.sh")
+        run_setup(lab, "redis-ha setup --profile standard >redis.sh")
         yield lab.node("n1")
 
 
 def try_setup(node, options):
-    return node.run(f"rm -rf /tmp/try; mkdir /tmp/try; cd /tmp/try; redis-ha setup {options}", check=False)
+    return node.run(
+        f"rm -rf /tmp/try; mkdir /tmp/try; cd /tmp/try; redis-ha setup --profile standard {options}", check=False
+    )
 
 
 def assert_refused(node, options, reason):

@@ -28,6 +28,10 @@ REASONS = {
 }
 
 
+def setup_with(options):
+    return SETUP.replace(" setup ", f" setup {options} ")
+
+
 def give(node, files):
     node.run(f"rm -rf {GIVEN} /tmp/try; mkdir {GIVEN} /tmp/try")
     for name, text in files.items():
@@ -37,7 +41,7 @@ def give(node, files):
 
 def refusal(node, options=f"--tls {GIVEN}"):
     """Returns the only line that `setup` prints. It must not have written anything."""
-    result = node.run(f"mkdir -p /tmp/try; cd /tmp/try && redis-ha setup {options}", check=False)
+    result = node.run(f"mkdir -p /tmp/try; cd /tmp/try && redis-ha setup --profile standard {options}", check=False)
     assert (result.returncode, result.stdout, result.stderr.count("\n")) == (1, "", 1), result
     assert node.output("ls -A /tmp/try") == ""
     return result.stderr
@@ -96,7 +100,7 @@ def test_files_are_found_and_tested(pytestconfig, tmp_path):
             {**good, "redis.crt.key": key, "server.crt": other_chain, "server.key": other_key},
         ):
             give(node, files)
-            result = node.run(f"cd /tmp/try && redis-ha setup --tls {GIVEN}")
+            result = node.run(f"cd /tmp/try && redis-ha setup --profile standard --tls {GIVEN}")
             assert key.splitlines()[1] not in result.stdout + result.stderr
             assert [node.read(f"/tmp/try/files/{name}") for name in ("ca.crt", "redis.crt", "redis.crt.key")] == [
                 ca,
@@ -105,15 +109,15 @@ def test_files_are_found_and_tested(pytestconfig, tmp_path):
             ]
             assert node.output("find /tmp/try/files -perm /077") == ""
 
-        run_setup(lab, "redis-ha setup >redis.sh")
+        run_setup(lab, "redis-ha setup --profile standard >redis.sh")
         node.run("rm -r /tmp/try")
         assert "does not convert" in refusal(node, f"--tls {GIVEN} --haproxy --sentinel")
 
 
-@pytest.mark.parametrize("options", ["--profile standard --crmsh", "--profile durable"])
+@pytest.mark.parametrize("options", ["--profile standard --crmsh", ""], ids=["standard", "durable"])
 def test_profile_uses_only_tls(pytestconfig, tmp_path, options):
     with new_lab(pytestconfig, "tls-setup") as lab:
-        cluster = cluster_with_tls(lab, tmp_path, SETUP.replace("--profile fast", options))
+        cluster = cluster_with_tls(lab, tmp_path, setup_with(options))
         for node in lab.nodes:
             assert node.output(f"stat -c '%U:%G %a' {TLS_DIR}/redis.crt.key") == "root:redis 640"
             assert node.name == "n1" or "ca.key" not in node.output(["ls", TLS_DIR])
@@ -134,16 +138,15 @@ def test_profile_uses_only_tls(pytestconfig, tmp_path, options):
             observer.wait_writes_after(time.monotonic(), 30)
             verdict = observer.finish()
         assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
-        if "durable" in options:
+        cluster.wait_sentinels_report(new)
+        if not options:
             assert verdict.lost_acknowledged == []
             assert_round_trip(cluster)
-        else:
-            cluster.wait_sentinels_report(new)
 
 
 def test_a_stop_of_all_servers_needs_no_full_sync(pytestconfig, tmp_path):
     with new_lab(pytestconfig, "tls-stop") as lab:
-        cluster = cluster_with_tls(lab, tmp_path, SETUP)
+        cluster = cluster_with_tls(lab, tmp_path, setup_with("--profile fast"))
         cluster.via_vip("SET", "key", "value")
         syncs = full_syncs(cluster)
         cluster.pcs("resource", "disable", "redis-clone", "--wait")
@@ -157,7 +160,7 @@ def test_a_stop_of_all_servers_needs_no_full_sync(pytestconfig, tmp_path):
 
 def test_later_additions_use_tls(pytestconfig, tmp_path):
     with new_lab(pytestconfig, "tls-additions") as lab:
-        cluster = cluster_with_tls(lab, tmp_path, SETUP.replace("--profile fast", "--no-haproxy"))
+        cluster = cluster_with_tls(lab, tmp_path, setup_with("--profile standard --no-haproxy"))
         first, authority = lab.node("n1"), Authority(tmp_path)
         assert "nothing to add" in refusal(first, f"--tls {TLS_DIR}")
         give(first, dict(zip(("ca.crt", "redis.crt", "redis.key"), (authority.file.read_text(), *renewal(authority)))))
@@ -166,6 +169,6 @@ def test_later_additions_use_tls(pytestconfig, tmp_path):
         extend_setup(lab, "redis-ha setup --haproxy >more.sh")
         cluster.wait_attributes("haproxy-status", dict.fromkeys(NODES, "up"), 90)
         assert cluster.via_vip("SET", "key", "value", port=6380) == "OK"
-        extend_setup(lab, "redis-ha setup --second cache:6390 >more.sh")
+        extend_setup(lab, "redis-ha setup --second cache:6390 --profile standard --no-haproxy >more.sh")
         assert "tls-port 6390" in first.read("/etc/redis/cache.conf")
         lab.wait(lambda: first.run("redis-ha --resource cache"), 120, "the second Redis is OK")

@@ -70,7 +70,9 @@ def test_the_remedy_appends_to_the_real_file(tutorial):
 
 @pytest.mark.parametrize("target", [ROOT_ONLY_DIR, SECRET])
 def test_install_sh_replaces_a_link(tutorial, target):
-    tutorial.shell("n1", f"cd {SETUP_DIR} && redis-ha setup --second cache:6390 >second.sh")
+    tutorial.shell(
+        "n1", f"cd {SETUP_DIR} && redis-ha setup --second cache:6390 --profile standard --no-haproxy >second.sh"
+    )
     link_as_redis(tutorial, "/etc/redis/cache.conf", target)
     tutorial.shell("n1", f"sh {SETUP_DIR}/files/install.sh")
     assert_untouched(tutorial)

@@ -20,13 +20,13 @@ from cluster.helpers.users import ADMIN, ADMIN_AUTH, ADMIN_CLI, CLIENT_AUTH, con
 
 MONITOR = "redis-ha-monitor"
 
-# This takes port 6379 at the node's address as soon as it is free, and prints all that it receives.
+# This takes a port at an address as soon as it is free, and prints all that it receives.
 SQUATTER = """
 import selectors, socket, sys, time
 print(flush=True)
 while True:
     try:
-        listener = socket.create_server((sys.argv[1], 6379))
+        listener = socket.create_server((sys.argv[1], int(sys.argv[2])))
         break
     except OSError:
         time.sleep(0.001)
@@ -144,7 +144,7 @@ def squatter(cluster, name):
     """Yields a function that waits for the end of the listener, and returns what it has received."""
     node = cluster.node(name)
     argv = ["setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups", sys.executable, "-c", SQUATTER]
-    with node.popen([*argv, node.address], stdout=subprocess.PIPE, text=True) as process:
+    with node.popen([*argv, node.address, str(cluster.redis_port)], stdout=subprocess.PIPE, text=True) as process:
         process.stdout.readline()
         yield lambda: process.communicate(timeout=180)[0]
 
@@ -182,9 +182,11 @@ def test_applications_keep_their_password_or_none(pytestconfig, source):
         first.write("/run/existing", "as before\n", 0o600)
         first.write("/run/wrong", "two\nlines\n", 0o600)
         for wrong in ("/run/wrong", "/run/missing"):
-            refusal = first.run(f"cd /run && redis-ha setup --client-auth {wrong}", check=False)
+            refusal = first.run(f"cd /run && redis-ha setup --profile standard --client-auth {wrong}", check=False)
             assert (refusal.returncode, refusal.stderr.count("\n")) == (1, 1) and "--client-auth" in refusal.stderr
-        output = first.run(f"mkdir /run/x && cd /run/x && redis-ha setup --client-auth {source}").stderr
+        output = first.run(
+            f"mkdir /run/x && cd /run/x && redis-ha setup --profile standard --client-auth {source}"
+        ).stderr
         assert output.count("Warning: Applications need no password") == (source == "none")
 
         option = {"--profile fast": f"--profile fast --client-auth {source}"}

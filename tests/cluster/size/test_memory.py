@@ -120,7 +120,7 @@ def test_a_server_is_killed_before_the_daemons_and_the_history_says_why(cluster,
     daemons = daemons_on(cluster, old)
     limit = node.memory_used() + 60
     node.limit_memory(limit)
-    with suppress(OSError), connect(cluster, (node.address, cluster.redis_port)) as connection:
+    with suppress(OSError), connect(cluster, (node.address, cluster.node_port)) as connection:
         connection.call("EVAL", "local t = {} for i = 1, 300 do t[i] = string.rep('x', 1e6) .. i end", 0)
     cluster.wait_promoted_elsewhere(old)
     cluster.wait_healthy()

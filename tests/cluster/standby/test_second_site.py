@@ -131,7 +131,7 @@ def watching_primaries(site):
         while not stop.wait(0.01):
             with (
                 suppress(OSError, Refused),
-                connect(site, (node.address, site.redis_port), answer_within=2) as connection,
+                connect(site, (node.address, site.node_port), answer_within=2) as connection,
             ):
                 while not stop.wait(0.003):
                     if "role:master" in (info := connection.call("INFO", "replication")):

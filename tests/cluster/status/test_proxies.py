@@ -182,9 +182,7 @@ def test_proxies_with_tls_in_synchronous_mode(pytestconfig):
     with new_lab(pytestconfig, "proxy-tls", proxies=len(PROXIES), token=TOKEN) as lab:
         lab.node("n1").run("\n".join(["set -e", *commands(TLS_GUIDE, "Create the certificates")]))
         (command,) = commands(TLS_GUIDE, "Set up a new cluster")
-        command = re.sub(r" --profile \w+", "", command).replace(
-            " setup", " setup --profile durable --proxy n4 --proxy n5"
-        )
+        command = command.replace(" setup", " setup --proxy n4 --proxy n5")
         run_setup(lab, command)
         wait_ok(lab)
         shell(lab, "n4", "redis-ha; redis-ha check")

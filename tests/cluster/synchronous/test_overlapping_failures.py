@@ -128,8 +128,8 @@ def test_a_replica_confirms_nothing_while_it_writes_its_first_aof(cluster):
         cluster.redis(name, "CONFIG", "SET", "rdb-key-save-delay", "600000000")
     cluster.redis(other, "BGREWRITEAOF")
     cluster.node(syncing).run(
-        ADMIN_CLI,  # This causes a full sync.
-        input=f"MULTI\nREPLICAOF NO ONE\nREPLICAOF {cluster.host_of(primary)} 6379\nEXEC\n",
+        f"{ADMIN_CLI} -p {cluster.redis_port}",  # This causes a full sync.
+        input=f"MULTI\nREPLICAOF NO ONE\nREPLICAOF {cluster.host_of(primary)} {cluster.redis_port}\nEXEC\n",
     )
     cluster.discard_after_test()
     cluster.wait(lambda: cluster.info(syncing, "persistence")["aof_rewrite_in_progress"] == "1", 60, "it rewrites")
@@ -172,7 +172,7 @@ def test_an_aof_that_was_turned_off_and_on_moves_the_role(cluster, first):
     cluster.via_vip("SET", "overlapping", "earlier")
     cluster.redis(primary, "CONFIG", "SET", "rdb-key-save-delay", "600000000")
     cluster.node(primary).run(
-        ADMIN_CLI,
+        f"{ADMIN_CLI} -p {cluster.redis_port}",
         input=f"{first}\nCONFIG SET appendonly no\nCONFIG SET appendonly yes\n",
     )
     cluster.wait_promoted_elsewhere(primary)
@@ -186,10 +186,11 @@ def test_an_aof_that_was_turned_off_and_on_unnoticed_confirms_nothing(cluster):
     cluster.discard_after_test()
     cluster.via_vip("SET", "overlapping", "acknowledged")
     cluster.redis(primary, "CONFIG", "SET", "rdb-key-save-delay", "600000000")
-    write = f"timeout 10 redis-cli -h {cluster.node(primary).address} -p 16379 SET"
+    write = f"timeout 10 redis-cli -h {cluster.node(primary).address} -p {cluster.gate_port} SET"
     reply = cluster.node(primary).run(
         f"{write} control 1 && pkill -STOP -x redis-watch && "
-        rf"printf 'CONFIG SET appendonly no\nCONFIG SET appendonly yes\n' | {ADMIN_CLI} >/dev/null && "
+        rf"printf 'CONFIG SET appendonly no\nCONFIG SET appendonly yes\n' | "
+        f"{ADMIN_CLI} -p {cluster.redis_port} >/dev/null && "
         f"echo sent && {write} unconfirmed 1",
         env={"REDISCLI_AUTH": cluster.password},
         check=False,

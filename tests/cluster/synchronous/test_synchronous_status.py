@@ -17,7 +17,7 @@ GUIDE = "docs/how-to/synchronous.md"
 (TURN_ON,) = commands(GUIDE, "Turn it on in a running cluster")
 [TURN_OFF] = commands(GUIDE, "Turn it off")
 TOOLS = ("pcs", "crmsh")
-GATE_PORT = 16379
+GATE_PORT, SERVER_PORT = 6379, 16379
 
 
 @pytest.fixture(scope="module")
@@ -25,13 +25,12 @@ def _gated(pytestconfig):
     with new_lab(pytestconfig, "syncstatus") as lab:
         cluster = SetupCluster(lab, GUIDE, "Set up a new cluster")
         cluster.wait_healthy()
-        extend_setup(lab, "redis-ha setup --sentinel >redis.sh")
         yield cluster
 
 
 @pytest.fixture
 def gated(_gated):
-    """The cluster of the guide with Sentinel added, healthy and with the mode on."""
+    """The cluster of the guide, healthy and with the mode on."""
     _gated.pcs("resource", "update", "redis", "synchronous=true")
     _gated.wait_healthy()
     wait_mode(_gated, "on")
@@ -55,8 +54,8 @@ def in_background(node, command):
         node.run(f"kill {pid}", check=False)
 
 
-def blocked_client(cluster, node, host):
-    return in_background(node, f"REDISCLI_AUTH={cluster.password} redis-cli -h {host} BLPOP nothing 300")
+def blocked_client(cluster, node, host, port=SERVER_PORT):
+    return in_background(node, f"REDISCLI_AUTH={cluster.password} redis-cli -h {host} -p {port} BLPOP nothing 300")
 
 
 @contextmanager
@@ -72,7 +71,7 @@ def test_status_check_and_metrics_show_the_mode(gated):
     replica = gated.replicas()[0]
     status, check = (output_of(gated, replica, command) for command in commands(GUIDE, "Verify the mode"))
     assert "".join(sample_output(GUIDE, "Verify the mode")).strip() in status
-    assert "[sentinel-bypasses-gate]" in check and "[gate-" not in check
+    assert "-gate]" not in check and "[gate-" not in check
     assert report(gated, replica)["synchronous"] is True
 
     lines = gated.node(replica).output("redis-ha metrics").splitlines()
@@ -91,7 +90,7 @@ def test_check_names_only_the_clients_that_bypass_the_gate(gated):
             f"{count} clients are connected",
         )
 
-    with blocked_client(gated, replica, gated.address):
+    with blocked_client(gated, replica, gated.address, GATE_PORT):
         wait_blocked(1)
         for name in gated.names:
             assert not {"gate-bypassed", "gate-bypass-unknown"} & set(finding_ids(gated, name, "check"))
@@ -170,7 +169,7 @@ def test_an_occupied_gate_port_is_refused_and_reported(gated):
 
 def test_replicas_that_lag_are_the_leading_cause(gated):
     primary, replicas = gated.promoted(), gated.replicas()
-    rule = f"ip saddr {gated.host_of(primary)} tcp sport 6379 meta length gt 1000 drop;"
+    rule = f"ip saddr {gated.host_of(primary)} tcp sport {SERVER_PORT} meta length gt 1000 drop;"
     table = f"table inet lag {{\nchain input {{ type filter hook input priority 0; {rule} }}\n}}\n"
     for name in replicas:
         gated.node(name).run(["nft", "-f", "-"], input=table)

@@ -52,7 +52,7 @@ def test_an_aof_that_still_awaits_its_first_rewrite_proves_nothing(cluster):
     replies = cluster.node(primary).output(
         f"kill -STOP {' '.join(map(str, cluster.processes(primary, 'redis-watch')))} && "
         rf"printf 'BGSAVE\nCONFIG SET appendonly no\nCONFIG SET appendonly yes\n"
-        rf"SET unwatched acknowledged\nWAIT 2 30000\n' | {ADMIN_CLI}"
+        rf"SET unwatched acknowledged\nWAIT 2 30000\n' | {ADMIN_CLI} -p {cluster.redis_port}"
     )
     assert replies.split()[-2:] == ["OK", "2"]
     for name in replicas:  # No gate has been asked to sync that write.

@@ -75,7 +75,7 @@ def test_status_and_operations(vrrp):
         (SETUP, "nothing to add"),
         (f"redis-ha setup --address {DOCUMENTED_VIP}", "nothing to add"),
         ("redis-ha setup --vrrp --no-haproxy", "cannot be combined with --no-haproxy"),
-        ("redis-ha setup --vrrp --second cache:6390", "cannot be combined with --second"),
+        ("redis-ha setup --vrrp --second cache:6390 --profile standard", "cannot be combined with --second"),
         ("unshare -m sh -c 'mount --bind /dev/null /usr/sbin/keepalived; redis-ha setup --vrrp'", "needs keepalived"),
     ],
     ids=["again", "default", "no-haproxy", "second", "no-keepalived"],

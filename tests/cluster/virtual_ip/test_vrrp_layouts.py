@@ -25,7 +25,7 @@ from cluster.helpers.vrrp import address_stays, idle_subscriber, log_count, wait
 def test_loss_of_the_primary_and_holder(pytestconfig, options, servers, lab_options):
     with new_lab(pytestconfig, "vrrp-layout", **lab_options) as lab:
         address = f"{lab.node('n1').address}00/64" if "ipv6" in lab_options else DOCUMENTED_VIP
-        setup = run_setup(lab, f"redis-ha setup --address {address} --vrrp {options} >redis.txt")
+        setup = run_setup(lab, f"redis-ha setup --profile standard --address {address} --vrrp {options} >redis.txt")
         cluster = Cluster(lab, SimpleNamespace(vip=setup.address, password=setup.password))
         cluster.writes_port = REDIS
         lab.wait(lambda: lab.node("n1").output("redis-ha").startswith("OK"), 90, "the status is OK")
@@ -50,7 +50,7 @@ def test_loss_of_a_separate_client_network(pytestconfig):
     """Corosync keeps working. n1 has the highest priority, and must still give way."""
     with new_lab(pytestconfig, "vrrp-clients") as lab:
         network = ClientNetwork(lab)
-        setup = run_setup(lab, f"redis-ha setup --address {VIP}/24 --vrrp >redis.sh")
+        setup = run_setup(lab, f"redis-ha setup --profile standard --address {VIP}/24 --vrrp >redis.sh")
         cluster = Cluster(lab, SimpleNamespace(vip=VIP, password=setup.password))
         cluster.clones = ("redis-clone", "haproxy-clone")
         cluster.wait_healthy()
