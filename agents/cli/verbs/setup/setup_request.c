@@ -210,14 +210,31 @@ static const char *vrrp_obstacle(const struct plan *plan)
 }
 
 /* A gate does not count, because it keeps running for a moment after the mode was turned off. */
-static bool is_port_in_use(int port)
+static bool is_port_in_use_at(const char *host, int port)
 {
     struct proc_id owner;
-    int rc = listener_owner(nullptr, nullptr, port, nullptr, &owner);
+    int rc = listener_owner(nullptr, host, port, nullptr, &owner);
 
     if (rc)
         return rc == -ESRCH;
     return !proc_runs_binary(&owner, GATE_PROGRAM);
+}
+
+static bool is_port_in_use(int port)
+{
+    return is_port_in_use_at(nullptr, port);
+}
+
+/* HAProxy may have the same port at the virtual IP. */
+static bool is_gate_port_in_use(const struct plan *plan)
+{
+    for (size_t i = 0; i < plan->nodes.count; i++) {
+        const char *address = plan->nodes.node[i].address;
+
+        if (address_is_numeric(address) && is_port_in_use_at(address, plan->gate_port))
+            return true;
+    }
+    return is_port_in_use_at("127.0.0.1", plan->gate_port);
 }
 
 static const char *extension_obstacle(const struct plan *plan)
@@ -265,7 +282,7 @@ static const char *synchronous_obstacle(const struct plan *plan)
         return text_format("%s: the default port of redis-gate would be %d. Set the "
                            "parameter gate_port of %s to an unused port first.",
                            option, plan->gate_port, plan->redis.primitive);
-    if (plan_sets_synchronous(plan) && is_port_in_use(plan->gate_port))
+    if (plan_sets_synchronous(plan) && is_gate_port_in_use(plan))
         return text_format("%s: redis-gate needs port %d, which is in use on this node. "
                            "Free it, or set the parameter gate_port of the Redis resource before "
                            "you use this option.",
