@@ -36,7 +36,6 @@ def test_table_lists_the_files_after_a_failover(cluster, profile):
     cluster.kill_redis(old)
     cluster.wait_promoted_elsewhere(old)
     primary = cluster.wait_healthy()
-    agents = set(AGENTS) - ({"sentinel"} if profile == "durable" else set())
     everywhere = {"every", "synchronous"} if profile == "durable" else {"every"}
 
     for node in cluster.lab.nodes:
@@ -44,7 +43,7 @@ def test_table_lists_the_files_after_a_failover(cluster, profile):
         found = ["the files were not listed"]
 
         def agrees():
-            found[:] = differences(node, agents, conditions)
+            found[:] = differences(node, set(AGENTS), conditions)
             return not found
 
         # A listing can catch a temporary file. The assertion names those that remain.

@@ -75,7 +75,7 @@ def test_applications_cannot_administer_a_new_cluster(cluster):
 @pytest.mark.release
 @pytest.mark.profiles("fast", "durable")
 @pytest.mark.topologies("one-password")
-def test_conversion_under_writers_restarts_nothing_and_loses_nothing(cluster, profile, observed):
+def test_conversion_under_writers_restarts_nothing_and_loses_nothing(cluster, observed):
     cluster.discard_after_test()
     primary, processes, syncs = cluster.wait_healthy(), cluster.server_processes(), full_syncs(cluster)
     assert WARNING in finding_ids(cluster, "n1", "check")
@@ -87,7 +87,7 @@ def test_conversion_under_writers_restarts_nothing_and_loses_nothing(cluster, pr
     assert_applications_are_restricted(cluster)
     wait_ok(cluster)
     assert (cluster.wait_healthy(), cluster.server_processes(), full_syncs(cluster)) == (primary, processes, syncs)
-    assert logins(cluster) == [{ADMIN}, {MONITOR} if profile == "fast" else set()]
+    assert logins(cluster) == [{ADMIN}, {MONITOR}]
     assert (refused_logins(cluster), observed.finish().lost_acknowledged) == ([], [])
 
     cluster.kill_redis(primary)

@@ -31,7 +31,7 @@ def _gated(pytestconfig):
 @pytest.fixture
 def gated(_gated):
     """The cluster of the guide, healthy and with the mode on."""
-    _gated.pcs("resource", "update", "redis", "synchronous=true")
+    _gated.pcs("resource", "update", "redis", "synchronous=true", "gate_only=true")
     _gated.wait_healthy()
     wait_mode(_gated, "on")
     return _gated
@@ -151,9 +151,9 @@ def test_without_replicas_the_status_is_down_and_its_command_resumes_writes(gate
 
 def test_an_occupied_gate_port_is_refused_and_reported(gated):
     primary = gated.node(gated.promoted())
-    primary.run(TURN_OFF, timeout=90)
+    gated.pcs("resource", "update", "redis", "synchronous=false", "gate_only=false")
     gated.wait(lambda: not gated.processes(primary.name, "redis-gate"), 60, "the gate has stopped")
-    with in_background(primary, f"redis-server --port {GATE_PORT} --save '' --dir /tmp"):
+    with in_background(primary, f"redis-server --bind {primary.address} --port {GATE_PORT} --save '' --dir /tmp"):
         gated.wait(
             lambda: "is in use" in output_of(gated, primary.name, "redis-ha setup --synchronous 2>&1"),
             30,

@@ -78,10 +78,10 @@ def switched_over(cluster, name):
 
 
 @pytest.mark.profiles(*PROFILES)
-def test_each_node_runs_only_its_services_and_the_status_is_ok(cluster, profile):
+def test_each_node_runs_only_its_services_and_the_status_is_ok(cluster):
     assert cluster.initial_failures == []
     assert (sorted(cluster.roles()), sorted(cluster.roles("haproxy-clone"))) == (list(SERVERS), list(PROXIES))
-    assert sorted(cluster.roles("sentinel-clone")) == ([] if profile == "durable" else list(SERVERS))
+    assert sorted(cluster.roles("sentinel-clone")) == list(SERVERS)
     assert cluster.vip_holders() in (["n4"], ["n5"])
     assert_no_layout_finding(cluster)
 
