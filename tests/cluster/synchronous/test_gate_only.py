@@ -188,3 +188,12 @@ def test_a_running_cluster_becomes_durable(pytestconfig, profile):
         assert reachable(cluster, REDIS) == []
         cluster.wait_sentinels_report(cluster.wait_healthy())
         assert named_primary(cluster, "n1")[1] == str(REDIS + GATE_OFFSET)
+
+
+def test_the_filter_works_with_ipv6(pytestconfig):
+    with new_lab(pytestconfig, "gate-ipv6", token=TOKEN, ipv6=True) as lab:
+        cluster = ProfileCluster(lab, "durable", f"{lab.node('n1').address}00/64")
+        crash(cluster, wait_counted(cluster))
+        cluster.wait_sentinels_report(wait_counted(cluster))
+        assert wait_ok(cluster)["profile"] == "durable"
+        assert (reachable(cluster, REDIS), reachable(cluster, cluster.redis_port)) == (cluster.names, [])
