@@ -274,6 +274,8 @@ int main(void)
         cmocka_unit_test_setup(writes_are_enabled_only_for_the_primary_of_an_open_route,
                                scratch_empty),
         cmocka_unit_test_setup(only_writes_use_the_port_of_the_gate, scratch_empty),
+        cmocka_unit_test_setup(with_gate_only_readers_use_the_gates_unless_those_pass_through,
+                               scratch_empty),
         cmocka_unit_test_setup(a_backend_without_a_route_has_a_disabled_placeholder, scratch_empty),
         cmocka_unit_test_setup(readiness_survives_a_reload_and_is_no_backend_of_a_resource,
                                scratch_empty),

@@ -29,14 +29,15 @@ CONF = "/etc/redis/redis.conf"
 class ExtendedCluster:
     """The cluster of the tutorial, extended by a fourth node."""
 
-    def __init__(self, lab):
+    def __init__(self, lab, options=""):
+        """`options` are added to the `setup` command."""
         self.lab, self.n1 = lab, lab.node("n1")
         on_all_nodes(lab, apply_debian_defaults)
         on_all_nodes(lab, install_cluster_stack)
         for command in commands("docs/tutorial.md", "3. Create the cluster"):
             run_documented(self.n1, command)
         lab.wait_online(["n1", "n2", "n3"])
-        setup = run_setup(lab, commands("docs/tutorial.md", "4. Configure Redis")[0])
+        setup = run_setup(lab, commands("docs/tutorial.md", "4. Configure Redis")[0].replace(" >", f" {options} >"))
         self.password, self.vip = setup.password, setup.address
         self.wait_replicas(2)
         self._add_node(lab.node("n4"))
@@ -87,7 +88,7 @@ class ExtendedCluster:
 @pytest.fixture
 def extended(pytestconfig):
     with undeployed_cluster(pytestconfig, "extended", nodes=4, bare=True) as cluster:
-        yield ExtendedCluster(cluster.lab)
+        yield ExtendedCluster(cluster.lab, "--profile fast")
 
 
 def verify_added_node_becomes_primary_and_its_loss_keeps_confirmed_writes(extended):
@@ -151,3 +152,16 @@ def test_a_node_is_added_and_then_ports_and_addresses_change(extended):
     verify_switchover_fails_if_no_replica_can_connect(extended)
     verify_replicas_connect_to_a_primary_on_another_port(extended)
     verify_replicas_reconnect_when_the_address_attribute_changes(extended)
+
+
+def test_the_filters_of_the_default_cluster_admit_an_added_node(pytestconfig):
+    with undeployed_cluster(pytestconfig, "extended", nodes=4, bare=True) as cluster:
+        extended = ExtendedCluster(cluster.lab)
+        cluster.wait(lambda: "profile durable" in extended.n1.output("redis-ha"), 90, "the status is OK")
+        extended.n1.run("redis-ha switchover n4", timeout=COMMAND_TIMEOUT)
+        extended.wait_replicas(3)
+        assert cluster.wait(lambda: extended.redis(cluster.host_of("n4"), "SET", "key", "1"), 30, "a write") == "OK"
+        for node in cluster.lab.nodes:
+            assert (
+                cluster.lab.client.run(f"timeout 1 redis-cli -h {node.address} -p 16379 PING", check=False).stdout == ""
+            )
