@@ -516,12 +516,12 @@ static void admit_or_close(struct client *client)
     bool has_room = relay->relayed < relay->clients_max - gate_relay_spare(relay->clients_max);
     bool is_reader = client->admission && client->admission <= barrier->as_replica;
     int64_t limit_us = barrier->has_read_session ? BARRIER_WORK_US : BARRIER_LIMIT_US;
+    bool is_refused = barrier->is_stalled || clock_us() - client->waiting_since_us >= limit_us;
+    bool can_read = is_reader && barrier->has_read_session && has_room;
 
-    if (barrier->is_stalled || clock_us() - client->waiting_since_us >= limit_us)
-        client_close(client);
-    else if (admits_at_once(barrier) || (is_reader && barrier->has_read_session && has_room))
+    if (!is_refused && (admits_at_once(barrier) || can_read))
         client_connect(client);
-    else if (is_reader)
+    else if (is_refused || is_reader)
         client_close(client);
 }
 

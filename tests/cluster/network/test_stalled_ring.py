@@ -13,7 +13,6 @@ from cluster.helpers.example import WATCH_LOG
 from cluster.helpers.findings import finding_ids, report, wait_finding
 from cluster.helpers.heartbeats import frozen, others, port_closed, set_token
 from cluster.helpers.setup_cluster import cluster_from_setup, output_of
-from cluster.helpers.setup_steps import extend_setup
 
 TOKEN_S = 30
 

@@ -2,7 +2,6 @@
 """Tests `redis-ha` in a cluster with the servers n1 to n3 and the proxy nodes n4 and n5, on both kinds of node."""
 
 import json
-import re
 
 import pytest
 
