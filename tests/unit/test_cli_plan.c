@@ -329,7 +329,8 @@ static void test_fast_profile_equals_its_options(void **state)
 static void test_durable_profile_syncs_every_write(void **state)
 {
     assert_true(plan_apply_profile(&plan, "durable"));
-    assert_contains(render_cluster(), " synchronous=true gate_only=true gate_port=6379 ");
+    assert_contains(render_cluster(),
+                    " node_down_after=1000 synchronous=true gate_only=true gate_port=6379 ");
     assert_contains(render_cluster(), "ocf:redis-ha:vrrp");
     assert_contains(render_cluster(), "ocf:redis-ha:sentinel");
     assert_contains(render("redis.conf"), "\nport 16379\n");

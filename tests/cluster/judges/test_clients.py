@@ -44,7 +44,7 @@ def frozen_node(cluster, old):
 
 
 def unfenced_partition(cluster, old):
-    """Clients can reach both sides, for long enough that they have all left the minority."""
+    """Clients can reach both sides. The sleep is the duration of the fault, in which they keep writing."""
     cluster.node(old).cut()
     cluster.wait_promoted_elsewhere(old)
     time.sleep(5)
