@@ -5,6 +5,7 @@ import re
 import time
 from contextlib import contextmanager
 
+from cluster.helpers.early_promotion import wait_successor_scheduled
 from cluster.helpers.findings import report
 from cluster.helpers.harness import HEALTHY_WITHIN
 
@@ -89,13 +90,21 @@ def block_replication(cluster, primary):
 
 
 def crash_with_lagging_replicas(cluster):
-    """Kills the primary under write load while it has unreplicated data. Returns the observer's Verdict."""
-    primary = cluster.wait_healthy()
+    """Kills the primary under write load while it has unreplicated data. Returns the observer's Verdict.
+
+    The test waits until a replica can be promoted early. On a starved machine, a durable primary may still restart
+    first. Its AOF then has the most data, and it rightly wins. No other primary returns with that data.
+    """
+    primary = wait_successor_scheduled(cluster)
+    before = last_promotion(cluster)["when"]
+    may_return = cluster.info(primary, "persistence")["aof_enabled"] == "1"
     with cluster.observer() as observer:
         observer.wait_writes_after(0, 30)
         block_replication(cluster, primary)
         cluster.kill_redis(primary)
-        cluster.wait_promoted_elsewhere(primary)
+        cluster.wait(lambda: last_promotion(cluster)["when"] != before, 30, "a server is promoted")
+        if not may_return or last_promotion(cluster)["to"] != primary:
+            cluster.wait_promoted_elsewhere(primary)
         cluster.node(primary).run("nft delete table ip lag")
         observer.wait_writes_after(time.monotonic(), 60)
         return observer.finish()
