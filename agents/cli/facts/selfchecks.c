@@ -2,33 +2,17 @@
 /*
  * Collects the self-check of every node, either from the local redis-watch, which keeps the last
  * results, or by a request to the CPG group of the helper daemons.
- *
- * The group is joined in a child process, because a CPG connection lasts as long as its process.
- * A verb may run for hours, and Corosync would queue the group's messages for it all that time.
  */
 #include "agents/cli/facts/facts.h"
 
-#include "lib/corosync/cpg_group.h"
-#include "lib/ha/routing/route.h"
-#include "lib/loop/loop.h"
-#include "lib/process/run.h"
+#include "agents/cli/support/group_request.h"
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
-#define RESULTS_MAX ((size_t)NODES_MAX * CPG_GROUP_MESSAGE_MAX)
-
-struct request {
+struct collector {
     const struct facts *facts;
     int max_age_ms;
-    int64_t wait_ms;
-};
-
-struct collector {
-    struct request request;
-    struct loop *loop;
-    struct cpg_group *group;
-    FILE *out;
     time_t started;
     bool is_awaited[NODES_MAX]; /* Indexed like the nodes of the facts. */
 };
@@ -58,8 +42,8 @@ void gather_stored_selfchecks(struct facts *facts)
     cleanup_free char *text = nullptr;
 
     if (facts->watch == FACTS_RESPONDED &&
-        report_request(facts->resource, SELFCHECK_STORED, RESULTS_MAX, deadline_in(GATHER_WATCH_MS),
-                       &text) == 0)
+        report_request(facts->resource, SELFCHECK_STORED, GROUP_REPLIES_MAX,
+                       deadline_in(GATHER_WATCH_MS), &text) == 0)
         add_results(facts, text);
 }
 
@@ -74,74 +58,41 @@ static bool awaits_reply(const struct collector *collector)
     return false;
 }
 
-static void on_message(void *data, struct cpg_group_member from, const void *bytes, size_t length)
+static bool on_message(void *data, const char *text, FILE *out)
 {
     struct collector *collector = data;
-    const struct facts *facts = collector->request.facts;
+    const struct facts *facts = collector->facts;
     cleanup_strlist struct strlist values = {};
     char name[NODE_NAME_SIZE];
     const struct facts_node *node;
     bool is_background;
 
-    if (!selfcheck_read(bytes, length, facts->resource, name, &values))
-        return;
+    if (!selfcheck_read(text, strlen(text), facts->resource, name, &values))
+        return true;
     node = facts_find(facts, name);
     is_background = strlist_lookup(&values, SELFCHECK_BACKGROUND);
-    if (!node || (is_background && !collector->request.max_age_ms))
-        return;
+    if (!node || (is_background && !collector->max_age_ms))
+        return true;
     if (!is_background)
         selfcheck_add_clock_bounds(&values, collector->started);
-    selfcheck_write(collector->out, facts->resource, name, &values);
+    selfcheck_write(out, facts->resource, name, &values);
     collector->is_awaited[node - facts->nodes] = false;
-    if (!awaits_reply(collector))
-        loop_stop(collector->loop);
-}
-
-static void on_joined(void *data, struct cpg_group_member self)
-{
-    const struct collector *collector = data;
-    cleanup_free char *request = xasprintf(SELFCHECK_REQUEST, collector->request.facts->resource,
-                                           collector->request.max_age_ms);
-
-    /* If this fails, the other nodes are reported as not checked. */
-    (void)cpg_group_send(collector->group, request, strlen(request));
-}
-
-static void on_timeout(void *loop)
-{
-    loop_stop(loop);
-}
-
-/* This runs in the child process, and writes the results that arrive in time. */
-static int collect(const void *data, FILE *out)
-{
-    static const struct cpg_group_events events = {.up = on_joined, .message = on_message};
-    /* The thread that connects to Corosync may outlive this function. */
-    static struct collector collector;
-    const struct request *request = data;
-
-    collector = (struct collector){
-        .request = *request, .loop = loop_new(), .out = out, .started = time(nullptr)};
-    for_each_node (node, request->facts)
-        collector.is_awaited[node - request->facts->nodes] = facts_has_watch(request->facts, node);
-    if (!awaits_reply(&collector))
-        return 0;
-    loop_timer_start(loop_timer_new(collector.loop, on_timeout, collector.loop), request->wait_ms);
-    collector.group = cpg_group_open(collector.loop, HELPER_CPG_GROUP, &events, &collector);
-    loop_run(collector.loop);
-    return 0;
+    return awaits_reply(collector);
 }
 
 void gather_recent_selfchecks(struct facts *facts, int max_age_ms, int64_t wait_ms)
 {
+    struct collector collector = {
+        .facts = facts, .max_age_ms = max_age_ms, .started = time(nullptr)};
     cleanup_free char *text = nullptr;
 
-    if (geteuid() != 0)
+    for_each_node (node, facts)
+        collector.is_awaited[node - facts->nodes] = facts_has_watch(facts, node);
+    if (geteuid() != 0 || !awaits_reply(&collector))
         return;
-    (void)run_function_output(collect, &(struct request){facts, max_age_ms, wait_ms}, RESULTS_MAX,
-                              &text);
-    if (text)
-        add_results(facts, text);
+    text = group_request(text_format(SELFCHECK_REQUEST, facts->resource, max_age_ms), wait_ms,
+                         on_message, &collector);
+    add_results(facts, text);
 }
 
 void gather_local_selfcheck(const struct facts *facts, struct facts_node *node)

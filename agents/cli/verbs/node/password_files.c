@@ -1,25 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Every file is replaced atomically, and keeps its owner and permissions. The directory of
- * redis.conf usually belongs to Redis's user, so no link is followed, and that file is read with
- * that user's privileges.
+ * Redis's user may have replaced redis.conf, so that file is read with that user's privileges.
  */
 #include "agents/cli/verbs/node/password.h"
 
 #include "agents/cli/support/config_trial.h"
 #include "lib/base/fields.h"
 #include "lib/base/file.h"
-#include "lib/base/untrusted.h"
+#include "lib/ha/scratch/file_edit.h"
 #include "lib/redis/conf_password.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <sys/xattr.h>
 
 #define CHANGE_FILE AUTH_DIRECTORY "/password-change"
 constexpr int TEXT_MAX = 16 << 20;
-constexpr int XATTR_MAX = 4096;
 #define OWN_USERS                                                                                  \
     "the cluster has an ACL file or logs in with ACL users of its own. See \"Change a "            \
     "password by hand\" in docs/how-to/passwords.md"
@@ -31,112 +26,6 @@ static const struct field change_fields[] = {
     {},
 };
 
-/* ---- Replacing one file ---- */
-
-struct edit {
-    const char *path, *name;
-    int directory, fd; /* `fd` is -1 if the file does not exist yet. */
-    struct stat status;
-    char *text;
-};
-
-static void edit_close(struct edit *edit)
-{
-    cleanup_closep(&edit->directory);
-    cleanup_closep(&edit->fd);
-    secret_free(edit->text);
-}
-#define cleanup_edit __attribute__((cleanup(edit_close)))
-
-/* `path` must be absolute, and its directory must exist. */
-static struct edit edit_begin(const char *path)
-{
-    const char *name = strrchr(path, '/') + 1;
-    int directory = untrusted_open_directory(text_format("%.*s", (int)(name - path), path));
-
-    return (struct edit){
-        .path = path, .name = name, .directory = directory, .fd = -1, .status.st_mode = 0600};
-}
-
-static const char *edit_read(struct edit *edit, const struct privileges *user)
-{
-    cleanup_privileges struct privileges before = privileges_assume(user);
-    int rc;
-
-    if (edit->directory < 0)
-        return text_format("cannot open the directory of %s: %s", edit->path,
-                           strerror(-edit->directory));
-    edit->fd = openat(edit->directory, edit->name,
-                      O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
-    if (edit->fd < 0 && errno == ELOOP)
-        return text_format("%s is a symbolic link; expected a regular file", edit->path);
-    if (edit->fd < 0 || fstat(edit->fd, &edit->status) < 0)
-        return text_format("cannot read %s: %s", edit->path, strerror(errno));
-    if (!S_ISREG(edit->status.st_mode) || edit->status.st_nlink != 1)
-        return text_format("%s is not a regular file with a single hard link", edit->path);
-    rc = file_read(text_format("/proc/self/fd/%d", edit->fd), TEXT_MAX, &edit->text);
-    if (rc)
-        return text_format("cannot read %s: %s", edit->path, strerror(-rc));
-    /* An edit would drop the rest of the file, and Redis might well start without it. */
-    if ((off_t)strlen(edit->text) < edit->status.st_size)
-        return text_format("%s has a NUL byte at offset %zu; expected text", edit->path,
-                           strlen(edit->text));
-    return nullptr;
-}
-
-/* Returns false with errno set. The directory's default ACL must not admit further readers. */
-static bool copy_permissions(const struct edit *edit, int fd)
-{
-    static const char *const names[] = {"system.posix_acl_access", "security.selinux"};
-    char value[XATTR_MAX];
-
-    (void)fremovexattr(fd, names[0]);
-    if (fchown(fd, edit->status.st_uid, edit->status.st_gid) < 0)
-        return false;
-    for (size_t i = 0; edit->fd >= 0 && i < ARRAY_SIZE(names); i++) {
-        ssize_t size = fgetxattr(edit->fd, names[i], value, sizeof(value));
-
-        if (size > 0 && fsetxattr(fd, names[i], value, (size_t)size, 0) < 0 && errno != ENOTSUP)
-            return false;
-    }
-    return fchmod(fd, edit->status.st_mode & 0666) == 0;
-}
-
-/* Returns false with errno set. */
-static bool write_copy(const struct edit *edit, const char *name, const char *text)
-{
-    cleanup_close int fd =
-        openat(edit->directory, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-
-    if (fd < 0)
-        return false;
-    errno = ENOSPC; /* A short write does not set errno. */
-    if (write(fd, text, strlen(text)) != (ssize_t)strlen(text))
-        return false;
-    return copy_permissions(edit, fd) && fsync(fd) == 0;
-}
-
-/* The copy has a fixed name, so that the next run deletes what a killed one has left. */
-static const char *edit_commit(struct password_run *run, const struct edit *edit, const char *text)
-{
-    const char *copy = text_format(".%s.redis-ha", edit->name);
-
-    (void)unlinkat(edit->directory, copy, 0);
-    if (!str_eq(text, edit->text)) {
-        if (!write_copy(edit, copy, text) ||
-            renameat(edit->directory, copy, edit->directory, edit->name) < 0) {
-            const char *problem = text_format("cannot write %s: %s", edit->path, strerror(errno));
-
-            (void)unlinkat(edit->directory, copy, 0);
-            return problem;
-        }
-        run->has_changed = true;
-    }
-    if (fsync(edit->directory) < 0)
-        return text_format("cannot sync %s: %s", edit->path, strerror(errno));
-    return nullptr;
-}
-
 /* ---- Reading ---- */
 
 static void add_in_use(struct password_run *run, const char *password)
@@ -147,10 +36,10 @@ static void add_in_use(struct password_run *run, const char *password)
 
 static void require_replaceable(struct password_run *run, const char *path)
 {
-    cleanup_edit struct edit edit = edit_begin(path);
+    cleanup_file_edit struct file_edit edit = file_edit_begin(path);
 
     if (!run->obstacle)
-        run->obstacle = edit_read(&edit, nullptr);
+        run->obstacle = file_edit_read(&edit, nullptr);
 }
 
 /* Applications must not be able to log in as the administrator. */
@@ -165,8 +54,8 @@ static const char *check_config_text(const struct redis_server *server)
 {
     static const char *const keys[] = {"requirepass", "masterauth", "masteruser", "user"};
     static const char *const users[] = {ADMIN_USER, MONITOR_USER};
-    cleanup_edit struct edit edit = edit_begin(server->config);
-    const char *problem = edit_read(&edit, &server->privileges), *included = nullptr;
+    cleanup_file_edit struct file_edit edit = file_edit_begin(server->config);
+    const char *problem = file_edit_read(&edit, &server->privileges), *included = nullptr;
 
     for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
         if (redis_conf_is_included(server->conf, keys[i]))
@@ -322,7 +211,7 @@ const char *password_read_files(struct password_run *run)
 
 const char *password_write_change(struct password_run *run, const char *old, const char *new)
 {
-    cleanup_edit struct edit edit = edit_begin(CHANGE_FILE);
+    cleanup_file_edit struct file_edit edit = file_edit_begin(CHANGE_FILE);
     struct password_change change = {xstrdup(old), xstrdup(new), run->owner == OWNER_ADMIN};
     cleanup_secret char *line = fields_format(change_fields, &change);
     cleanup_secret char *text = xasprintf("%s\n", line);
@@ -330,7 +219,7 @@ const char *password_write_change(struct password_run *run, const char *old, con
     fields_free(change_fields, &run->change);
     run->change = change;
     if (change.old)
-        return edit_commit(run, &edit, text);
+        return file_edit_commit(&edit, text, &run->has_changed);
     run->has_changed = true;
     if (unlinkat(edit.directory, edit.name, 0) < 0 || fsync(edit.directory) < 0)
         return text_format("cannot delete " CHANGE_FILE ": %s", strerror(errno));
@@ -364,9 +253,9 @@ const char *password_try_config(const struct password_run *run, const char *own,
                                 const struct password_rules *rules, bool restricts)
 {
     const struct redis_server *server = &run->node.server;
-    cleanup_edit struct edit edit = edit_begin(server->config);
+    cleanup_file_edit struct file_edit edit = file_edit_begin(server->config);
     cleanup_secret char *changed = nullptr, *text = nullptr;
-    const char *problem = edit_read(&edit, &server->privileges);
+    const char *problem = file_edit_read(&edit, &server->privileges);
 
     if (problem)
         return problem;
@@ -379,27 +268,27 @@ const char *password_write_config(struct password_run *run, const char *own,
                                   const struct password_rules *rules)
 {
     const struct redis_server *server = &run->node.server;
-    cleanup_edit struct edit edit = edit_begin(server->config);
+    cleanup_file_edit struct file_edit edit = file_edit_begin(server->config);
     cleanup_secret char *text = nullptr;
-    const char *problem = edit_read(&edit, &server->privileges);
+    const char *problem = file_edit_read(&edit, &server->privileges);
 
     if (problem)
         return problem;
     text = config_with_passwords(run, edit.text, own, rules);
-    return edit_commit(run, &edit, text);
+    return file_edit_commit(&edit, text, &run->has_changed);
 }
 
 const char *password_restrict_config(struct password_run *run)
 {
     const struct redis_server *server = &run->node.server;
-    cleanup_edit struct edit edit = edit_begin(server->config);
+    cleanup_file_edit struct file_edit edit = file_edit_begin(server->config);
     cleanup_secret char *text = nullptr;
-    const char *problem = edit_read(&edit, &server->privileges);
+    const char *problem = file_edit_read(&edit, &server->privileges);
 
     if (problem)
         return problem;
     text = redis_conf_with_restricted_default(edit.text, server->conf);
-    return edit_commit(run, &edit, text);
+    return file_edit_commit(&edit, text, &run->has_changed);
 }
 
 typedef char *auth_edit_fn(const char *text, const char *password);
@@ -408,11 +297,11 @@ typedef char *auth_edit_fn(const char *text, const char *password);
 static const char *write_auth_file(struct password_run *run, const char *path, const char *initial,
                                    auth_edit_fn *change, const char *password)
 {
-    cleanup_edit struct edit edit = edit_begin(path);
+    cleanup_file_edit struct file_edit edit = file_edit_begin(path);
     cleanup_secret char *text = nullptr;
     bool is_new =
         faccessat(edit.directory, edit.name, F_OK, AT_SYMLINK_NOFOLLOW) && errno == ENOENT;
-    const char *problem = is_new ? nullptr : edit_read(&edit, nullptr);
+    const char *problem = is_new ? nullptr : file_edit_read(&edit, nullptr);
 
     if (problem)
         return problem;
@@ -420,7 +309,7 @@ static const char *write_auth_file(struct password_run *run, const char *path, c
     if (edit.status.st_uid != 0 || (edit.status.st_mode & 077))
         return text_format("other users than root can access %s", path);
     text = change(is_new ? initial : edit.text, password);
-    return edit_commit(run, &edit, text);
+    return file_edit_commit(&edit, text, &run->has_changed);
 }
 
 /* These are the files that may be missing, or that have another password than the owner's. */
