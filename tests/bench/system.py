@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The interface that the faults use for each system under comparison.
 
-All systems start from the redis.conf and haproxy.cfg of crm-examples/three-nodes. Those that cannot
+All systems start from the redis.conf and haproxy.cfg of cluster.helpers.example. Those that cannot
 generate backends get an haproxy.cfg that lists the servers, or one that is tuned for them.
 """
 

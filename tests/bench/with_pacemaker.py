@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The systems that use Pacemaker. Each replaces parts of crm-examples/three-nodes.
+"""The systems that use Pacemaker. Each replaces parts of the files of cluster.helpers.example.
 
 Cluster properties, fencing, HAProxy and the virtual IP stay as in the example, so clients connect
 in the same way to all of them.

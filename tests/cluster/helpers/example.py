@@ -1,15 +1,17 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Deploys crm-examples/three-nodes in a lab by following its README.
+"""Deploys the files of the directory one-password in a lab.
 
-The files are adapted as a user would adapt them: addresses in site.sed, the password in auth, each
-node's replica-priority in redis.conf, and a real fence device for the placeholders.
+They are the three-node example of release 3.1.0: asynchronous replication, one password, and Redis on
+port 6379 of all addresses. Tests and benchmarks start from them if they need a cluster that was not
+made by `redis-ha setup`.
 """
 
 import json
 import re
+import secrets
 import shutil
-import subprocess
 import sys
+from base64 import b64encode
 from hashlib import sha256
 from pathlib import Path
 
@@ -18,9 +20,8 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 import documents  # noqa: E402 - the path must be known first
 from valkey import SERVER  # noqa: E402
 
-EXAMPLE_DIR = documents.TOP / "crm-examples" / "three-nodes"
+EXAMPLE_DIR = documents.TOP / "tests/cluster/helpers/one-password"
 OWN_BACKENDS_CFG = documents.TOP / "tests/cluster/helpers/own-backends.cfg"
-GUIDE = "crm-examples/three-nodes/README.md"
 NODE_COPY = "/tmp/three-nodes"  # Copy of the example on the node that configures the cluster
 PRIORITIES = {"n1": 100, "n2": 150, "n3": 200}
 WRITES, READS, REDIS, SENTINEL = 6380, 6381, 6379, 26379
@@ -37,6 +38,7 @@ FENCING = {
     ' pcmk_host_list="{}" op monitor interval=60s\n',
     "cluster.crm": 'primitive fence-lab stonith:fence_lab params pcmk_host_list="{}"' " op monitor interval=60s\n",
 }
+LOAD_COMMANDS = {"pcs": "sh cluster.pcs.sh", "crmsh": "crm configure load update cluster.crm"}
 
 
 def with_fencing(text, name, proxies=()):
@@ -118,33 +120,17 @@ class Example(ConfigFiles):
         self._edit()
 
     def _edit(self):
-        """Copies the example, and adapts it as the README describes."""
+        """Copies the files, and gives them the virtual IP, a password and the lab's fence device."""
         shutil.copytree(EXAMPLE_DIR, self.directory, dirs_exist_ok=True)
-        values = {"192.0.2.10": self.vip}
-        if ":" in self.vip:
-            values["cidr_netmask=24"] = "cidr_netmask=64"
-        table = self.directory / "site.sed"
-        table.write_text(
-            re.sub(
-                r"^s/(.*)/(.*)/g$",
-                lambda line: f"s/{line[1]}/{values.get(line[2], line[2])}/g",
-                table.read_text(),
-                flags=re.M,
-            )
-        )
-        self.change_password(
-            subprocess.check_output(
-                documents.inline_command(GUIDE, "openssl rand -base64 24").split(), text=True
-            ).strip()
-        )
+        for name in ("haproxy.cfg", *FENCING):
+            text = self.text(name).replace("192.0.2.10", self.vip)
+            if ":" in self.vip:
+                text = text.replace("cidr_netmask=24", "cidr_netmask=64")
+            (self.directory / name).write_text(with_fencing(text, name) if name in FENCING else text)
+        self.change_password(b64encode(secrets.token_bytes(24)).decode())
         if SERVER == "valkey":
-            self._run("Use Valkey instead of Redis")
-        for name in FENCING:
-            (self.directory / name).write_text(with_fencing(self.text(name), name))
-
-    def _run(self, title):
-        for command in documents.commands(GUIDE, title):
-            subprocess.run(command, shell=True, cwd=self.directory, check=True)
+            conf = self.text("redis.conf").replace("/redis/redis", "/valkey/valkey")
+            (self.directory / "redis.conf").write_text(conf.replace("lib/redis\n", "lib/valkey\n"))
 
     def change_password(self, new):
         """Sets the password for files that are installed later, and for all test clients."""
@@ -153,7 +139,9 @@ class Example(ConfigFiles):
             path.touch(mode=0o600)
             path.write_text(text)
         self.password = new
-        self._run("Adapt the files")
+        conf = re.sub(r"(?m)^(requirepass|masterauth) .*\n", "", self.text("redis.conf"))
+        quoted = json.dumps(new, ensure_ascii=False)
+        (self.directory / "redis.conf").write_text(f"{conf}requirepass {quoted}\nmasterauth {quoted}\n")
 
     def redis_conf(self, node):
         """Returns the redis.conf for a node."""
@@ -168,12 +156,7 @@ class Example(ConfigFiles):
         """Installs the files on every node, and configures the cluster from n1 with `pcs` or `crmsh`."""
         for node in self.lab.nodes:
             self.install(node)
-        commands = {
-            "pcs": documents.commands(GUIDE, "Deploy"),
-            "crmsh": [documents.inline_command(GUIDE, "crm configure load update cluster.crm")],
-        }
         first = self.lab.node("n1")
         for name in FENCING:
             first.write(f"{NODE_COPY}/{name}", self.text(name))
-        for command in commands[tool]:
-            first.run(f"cd {NODE_COPY} && {command}", timeout=300)
+        first.run(f"cd {NODE_COPY} && {LOAD_COMMANDS[tool]}", timeout=300)
