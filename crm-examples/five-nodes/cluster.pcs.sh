@@ -29,9 +29,8 @@ CIB_file="$cib" crm_attribute --name load-threshold --update 1000%
 # been fenced. Never use it with two nodes or with no-quorum-policy=ignore.
 
 # Redis runs on every node but the proxies, and Pacemaker promotes one instance to primary.
-# After an outage of all servers, a majority of them waits startup_wait seconds for the others. It then
-# resumes without the writes that only those have. With 0 it waits until they return.
-pcs -f "$cib" resource create redis ocf:redis-ha:redis down_after=1000 node_down_after=1000 startup_wait=300 meta requires=quorum \
+# Every client passes redis-gate, and gets a reply only after a majority of the servers have the write.
+pcs -f "$cib" resource create redis ocf:redis-ha:redis down_after=1000 node_down_after=1000 synchronous=true gate_only=true gate_port=6379 meta requires=quorum \
     op promote timeout=30s on-fail=demote \
     op monitor interval=1s role=Promoted timeout=20s on-fail=demote \
     op monitor interval=3s role=Unpromoted timeout=20s \

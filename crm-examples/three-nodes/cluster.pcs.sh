@@ -20,11 +20,15 @@ pcs -f "$cib" stonith create fence-n3 DEVICE pcmk_host_list=n3
 # without it, Pacemaker often waits for a second first.
 pcs -f "$cib" property set no-quorum-policy=demote start-failure-is-fatal=false cluster-delay=10s
 CIB_file="$cib" crm_attribute --name transition-delay --update 50ms
+# On a busy node, Pacemaker would run one action at a time, and the virtual IP would wait for fencing.
+CIB_file="$cib" crm_attribute --name load-threshold --update 1000%
+
+# Fast failover: with requires=quorum, a resource is recovered without waiting until a lost node has
+# been fenced. Never use it with two nodes or with no-quorum-policy=ignore.
 
 # Redis runs on every node, and Pacemaker promotes one instance to primary.
-# After an outage of all servers, a majority of them waits startup_wait seconds for the others. It then
-# resumes without the writes that only those have. With 0 it waits until they return.
-pcs -f "$cib" resource create redis ocf:redis-ha:redis startup_wait=300 \
+# Every client passes redis-gate, and gets a reply only after a majority of the servers have the write.
+pcs -f "$cib" resource create redis ocf:redis-ha:redis down_after=1000 node_down_after=1000 synchronous=true gate_only=true gate_port=6379 meta requires=quorum \
     op promote timeout=30s on-fail=demote \
     op monitor interval=1s role=Promoted timeout=20s on-fail=demote \
     op monitor interval=3s role=Unpromoted timeout=20s \
@@ -34,22 +38,22 @@ pcs -f "$cib" resource promotable redis redis-clone meta interleave=true \
     resource-stickiness=100 migration-threshold=5 failure-timeout=5min
 
 # Sentinel lets clients discover the primary. It never performs a failover itself.
-pcs -f "$cib" resource create sentinel ocf:redis-ha:sentinel auth_file=/etc/redis-ha/auth
+pcs -f "$cib" resource create sentinel ocf:redis-ha:sentinel auth_file=/etc/redis-ha/auth down_after=1000 meta requires=quorum
 pcs -f "$cib" resource clone sentinel sentinel-clone meta interleave=true \
     resource-stickiness=100 migration-threshold=5 failure-timeout=5min
 pcs -f "$cib" constraint order promote redis-clone then start sentinel-clone kind=Optional symmetrical=false
 pcs -f "$cib" constraint order stop redis-clone then stop sentinel-clone kind=Optional symmetrical=false
 
 # HAProxy runs on every node and routes writes to the primary.
-pcs -f "$cib" resource create haproxy ocf:redis-ha:haproxy backend=primary-in-sight
+pcs -f "$cib" resource create haproxy ocf:redis-ha:haproxy backend=primary-in-sight meta requires=quorum
 pcs -f "$cib" resource clone haproxy haproxy-clone meta interleave=true \
     resource-stickiness=100 migration-threshold=5 failure-timeout=5min
 
-# The virtual IP for clients runs on a node whose HAProxy can reach the primary.
-pcs -f "$cib" resource create floating-ip ocf:heartbeat:IPaddr2 ip=192.0.2.10 cidr_netmask=24 \
-    meta resource-stickiness=100 migration-threshold=5 failure-timeout=5min
-pcs -f "$cib" constraint colocation add floating-ip with haproxy-clone id=floating-ip-place
-pcs -f "$cib" constraint order start haproxy-clone then start floating-ip id=floating-ip-order
-pcs -f "$cib" constraint location floating-ip rule score=1000 haproxy-status eq up
+# keepalived runs next to HAProxy, and one of its instances holds the virtual IP for clients.
+pcs -f "$cib" resource create floating-ip ocf:redis-ha:vrrp ip=192.0.2.10 cidr_netmask=24 haproxy=haproxy meta requires=quorum
+pcs -f "$cib" resource clone floating-ip floating-ip-clone meta interleave=true \
+    resource-stickiness=100 migration-threshold=5 failure-timeout=5min
+pcs -f "$cib" constraint colocation add floating-ip-clone with haproxy-clone id=floating-ip-place
+pcs -f "$cib" constraint order start haproxy-clone then start floating-ip-clone id=floating-ip-order
 
 pcs cluster cib-push "$cib" diff-against="$cib.before"

@@ -84,6 +84,7 @@ class Proxy:
         for old, new in (
             ("/run/haproxy/admin.sock", self.socket),
             (":::6380 v4v6 transparent", f"127.0.0.1:{self.port}"),
+            ("bind 192.0.2.10:6379 transparent", ""),
             (":::6381 v4v6 transparent", f"127.0.0.1:{self.read_port}"),
             (":::6383 v4v6 transparent", "%s:%d" % (replication or ("127.0.0.1", self.pick_port()))),
         ):

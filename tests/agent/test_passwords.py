@@ -5,6 +5,7 @@ tests/cluster follows the password how-to on real nodes."""
 import shutil
 import socket
 import subprocess
+from hashlib import sha256
 
 import pytest
 
@@ -25,15 +26,21 @@ PASSWORDS = [
 ]
 
 
-@pytest.fixture(params=PASSWORDS)
-def example(request, directory):
-    """Returns an edited copy of the example, and its password."""
+def adapt(directory, client, admin):
+    """Copies the example, gives it these passwords, and runs the commands of its README."""
     shutil.copytree(EXAMPLE / "three-nodes", directory, dirs_exist_ok=True)
-    auth = directory / "auth"
-    auth.write_text(auth.read_text().replace("change-me", request.param))
+    for name, placeholder, password in (("auth", "change-me", client), ("admin-auth", "change-me-too", admin)):
+        (directory / name).write_text((directory / name).read_text().replace(placeholder, password))
     for command in documents.commands("crm-examples/three-nodes/README.md", "Adapt the files"):
         subprocess.run(command, shell=True, cwd=directory, check=True)
-    return directory, request.param
+
+
+@pytest.fixture(params=PASSWORDS)
+def example(request, directory):
+    """Returns an edited copy of the example, and the passwords of the applications and of the administrator."""
+    passwords = request.param, f"admin{request.param}"
+    adapt(directory, *passwords)
+    return directory, *passwords
 
 
 def usable(path, backend):
@@ -47,7 +54,7 @@ def usable(path, backend):
 
 
 def test_redis_and_haproxy_accept_any_password(example, port, spawn, until):
-    directory, password = example
+    directory, password, admin = example
     number, stats = port(), directory / "stats"
     spawn(
         "redis-server",
@@ -64,7 +71,10 @@ def test_redis_and_haproxy_accept_any_password(example, port, spawn, until):
     )
     until(lambda: "NOAUTH" in ping_error(number), "Redis wants a password")
     assert send_command(number, "PING", password=password) == "PONG"
-    assert send_command(number, "CONFIG", "GET", "masterauth", password=password) == ["masterauth", password]
+    assert send_command(number, "CONFIG", "GET", "masterauth", user="redis-ha", password=admin) == ["masterauth", admin]
+    monitor = sha256(f"redis-ha-monitor {admin}".encode()).hexdigest()
+    assert f"\nmonitor_password {monitor}\n" in (directory / "auth").read_text()
+    assert send_command(number, "PING", user="redis-ha-monitor", password=monitor) == "PONG"
     for piece in {"change-me", password[:-1], password.split("/")[0].split()[0]} - {password, ""}:
         with pytest.raises(Refused, match="WRONGPASS"):
             send_command(number, "PING", password=piece)
@@ -73,9 +83,10 @@ def test_redis_and_haproxy_accept_any_password(example, port, spawn, until):
     text = config.read_text().replace("/etc/redis-ha/auth", str(directory / "auth"))
     for old, new in (
         ("/run/haproxy/admin.sock", stats),
-        (":6380 transparent", f"127.0.0.1:{port()}"),
-        (":6381 transparent", f"127.0.0.1:{port()}"),
+        ("192.0.2.10:6379 transparent", f"127.0.0.1:{port()}"),
+        *((f":::{number} v4v6 transparent", f"127.0.0.1:{port()}") for number in (6380, 6381, 6383)),
     ):
+        assert old in text
         text = text.replace(old, str(new))
     # The agent would generate this backend.
     text += f"backend writes from writes:primary-of:redis\n    server n1 127.0.0.1:{number} check\nbackend reads\n"
@@ -83,3 +94,12 @@ def test_redis_and_haproxy_accept_any_password(example, port, spawn, until):
     spawn("haproxy", "-db", "-f", config)
     until(stats.exists, "HAProxy runs")
     until(lambda: usable(stats, "writes") == ["n1"], "only that server is UP")
+
+
+@pytest.mark.parametrize(
+    "client, admin", [("change-me", "b"), ("a", "change-me-too"), ("", "b"), ("a", ""), ("same", "same")]
+)
+def test_unsafe_passwords_are_refused(directory, client, admin):
+    with pytest.raises(subprocess.CalledProcessError):
+        adapt(directory, client, admin)
+    assert (directory / "redis.conf").read_text() == (EXAMPLE / "three-nodes/redis.conf").read_text()

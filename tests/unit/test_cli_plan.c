@@ -20,8 +20,9 @@
 #include "lib/process/run.h"
 #include <string.h>
 
-#define FILE_MAX 65536
-#define PASSWORD "change-me"
+#define FILE_MAX       65536
+#define PASSWORD       "change-me"
+#define ADMIN_PASSWORD "change-me-too"
 
 #define assert_contains(text, part) assert_non_null(strstr(text, part))
 #define assert_lacks(text, part)    assert_null(strstr(text, part))
@@ -131,13 +132,13 @@ static void test_smallest_example_for_crmsh(void **state)
 
 static void test_full_example_for_pcs(void **state)
 {
-    plan.wants_haproxy = plan.wants_sentinel = true;
+    assert_true(plan_apply_profile(&plan, PLAN_DEFAULT_PROFILE));
     assert_matches_example("cluster.pcs", "three-nodes/cluster.pcs.sh");
 }
 
 static void test_full_example_for_crmsh(void **state)
 {
-    plan.wants_haproxy = plan.wants_sentinel = true;
+    assert_true(plan_apply_profile(&plan, PLAN_DEFAULT_PROFILE));
     assert_matches_example("cluster.crm", "three-nodes/cluster.crm");
 }
 
@@ -154,7 +155,10 @@ static void test_read_only_vip_is_added(void **state)
 
 static void test_node_files_match_the_examples(void **state)
 {
+    assert_true(plan_apply_profile(&plan, PLAN_DEFAULT_PROFILE));
+    passwords.admin = (char *)ADMIN_PASSWORD;
     assert_matches_example("auth", "three-nodes/auth");
+    assert_matches_example("admin-auth", "three-nodes/admin-auth");
     assert_matches_example("redis.conf", "three-nodes/redis.conf");
     assert_matches_example("haproxy.cfg", "three-nodes/haproxy.cfg");
 }
@@ -308,10 +312,15 @@ static void test_haproxy_cfg_is_replaced_only_on_request(void **state)
 
 /* ---- Profiles ---- */
 
-static void test_standard_profile_is_the_full_example(void **state)
+static void test_standard_profile_equals_its_options(void **state)
 {
+    const char *expected;
+
+    plan.wants_haproxy = plan.wants_sentinel = true;
+    expected = render_cluster();
+    set_up(state);
     assert_true(plan_apply_profile(&plan, "standard"));
-    assert_matches_example("cluster.pcs", "three-nodes/cluster.pcs.sh");
+    assert_string_equal(render_cluster(), expected);
     assert_contains(render("redis.conf"), "\nappendonly no\n");
 }
 
@@ -383,12 +392,13 @@ static void add_proxies(void)
 static void test_five_node_example(void **state)
 {
     add_proxies();
-    assert_true(plan_apply_profile(&plan, "fast"));
+    assert_true(plan_apply_profile(&plan, PLAN_DEFAULT_PROFILE));
     assert_null(plan_proxy_obstacle(&plan));
     assert_matches_example("cluster.pcs", "five-nodes/cluster.pcs.sh");
     assert_matches_example("cluster.crm", "five-nodes/cluster.crm");
     assert_matches_example("haproxy.cfg", "five-nodes/haproxy.cfg");
-    assert_matches_example("redis.conf", "three-nodes/redis.conf");
+    /* The example shares redis.conf with three nodes, and so has their addresses in `bind`. */
+    assert_contains(render("redis.conf"), "bind * -::*\n");
 }
 
 static void test_proxies_are_not_counted_as_servers(void **state)
@@ -891,7 +901,7 @@ int main(void)
         TEST(test_fence_race_of_other_services_is_left_alone),
         TEST(test_tls_leaves_no_plain_port_and_gives_haproxy_no_secret),
         TEST(test_additions_follow_the_existing_tls),
-        TEST(test_standard_profile_is_the_full_example),
+        TEST(test_standard_profile_equals_its_options),
         TEST(test_fast_profile_equals_its_options),
         TEST(test_durable_profile_syncs_every_write),
         TEST(test_a_running_cluster_becomes_durable_in_steps),

@@ -6,35 +6,25 @@ import xml.etree.ElementTree as ElementTree
 
 import documents
 import pytest
-from cluster.helpers.example import REDIS, Example, with_fencing
-from cluster.helpers.harness import Cluster
+from cluster.helpers.example import with_fencing
 from cluster.helpers.labs import new_lab
 from cluster.helpers.package import install
 from cluster.helpers.setup_steps import run_setup
+from cluster.helpers.three_nodes import ExampleCluster
 from cluster.helpers.tutorial import SERVER_UNITS, apply_debian_defaults, on_all_nodes, run_documented
 
 README, GUIDE = "crm-examples/five-nodes/README.md", "docs/how-to/proxy-nodes.md"
 SETUP = "redis-ha setup --address {}/24 --profile fast --proxy n4 --proxy n5"
 
 
-class FiveNodes(Cluster):
-    writes_port = REDIS
-
+class FiveNodes(ExampleCluster):
     def __init__(self, lab, directory, tool):
-        example = Example(lab, directory)
-        super().__init__(lab, example)
+        super().__init__(lab, directory)
         for name in ("haproxy.cfg", "cluster.pcs.sh", "cluster.crm"):
-            text = (documents.TOP / README).with_name(name).read_text().replace("192.0.2.10", example.vip)
+            text = (documents.TOP / README).with_name(name).read_text().replace("192.0.2.10", self.example.vip)
             text = re.sub(r"\bp([12])\b", lambda found: f"n{int(found[1]) + 3}", text)
-            (directory / name).write_text(text if name == "haproxy.cfg" else with_fencing(text, name, ["n4", "n5"]))
-            lab.node("n1").write(f"/tmp/five-nodes/{name}", example.text(name))
-        for node in lab.nodes:
-            example.install(node)
-        (command,) = {
-            "pcs": documents.commands(README, "Deploy"),
-            "crmsh": [documents.inline_command(README, "crm configure load update cluster.crm")],
-        }[tool]
-        lab.node("n1").run(f"cd /tmp/five-nodes && {command}", timeout=300)
+            self.example.write(name, text if name == "haproxy.cfg" else with_fencing(text, name, ["n4", "n5"]))
+        self.deploy(README, "Deploy", tool)
 
     def bans(self, node):
         constraints = ElementTree.fromstring(self.node("n1").output("cibadmin --query --scope constraints"))
@@ -49,6 +39,7 @@ def test_the_example_serves_clients_and_fails_over(pytestconfig, tmp_path, tool)
     with new_lab(pytestconfig, "five-nodes", proxies=2) as lab:
         cluster = FiveNodes(lab, tmp_path, tool)
         old = cluster.wait_healthy()
+        cluster.wait_durable()
         assert cluster.vip_node() in ("n4", "n5")
         cluster.wait(
             lambda: set(cluster.sentinel_master_field("quorum").values()) == {"2"}, 60, "Sentinel's quorum is 2"

@@ -1,42 +1,23 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The rules in crm-examples/rules are added to the example with pcs and with crmsh, and must react to the attributes.
+"""The rules in crm-examples/rules are added with pcs and with crmsh, and must react to the attributes.
 
 n1 Sentinel                n2 Sentinel            n3 Sentinel
    no-quorum                  ok                     ok
 primary ---- the role moves to one of these, the read-only virtual IP to the other
 """
 
-import re
 import time
 
 import pytest
 
-from cluster.helpers.example import REDIS, SENTINEL
-from documents import TOP, commands, inline_command
+from cluster.helpers.rules import TIMEOUT_S, add_rules, isolate_sentinels, read_ip_node, wait_read_ip_on_replica
 
-DIRECTORY = TOP / "crm-examples" / "rules"
-GUIDE = "crm-examples/rules/README.md"
-FILES = ("rules.pcs.sh", "rules.crm")
-COPY = "/tmp/rules"
-TIMEOUT_S = 300.0
-EXAMPLE_IP = "192.0.2.20"
 CONSTRAINT_IDS = {"pcs": "location-redis-clone", "crmsh": "promoted-where-sentinel-is-well"}
-
-
-def deploy(cluster, tool, address):
-    first = cluster.node("n1")
-    for name in FILES:
-        text = (DIRECTORY / name).read_text()
-        assert text.count(EXAMPLE_IP) == 1
-        first.write(f"{COPY}/{name}", text.replace(EXAMPLE_IP, address))
-    steps = {"pcs": commands(GUIDE, "Deploy"), "crmsh": [inline_command(GUIDE, "crm configure load update rules.crm")]}
-    for command in steps[tool]:
-        first.run(f"cd {COPY} && {command}", timeout=TIMEOUT_S)
 
 
 @pytest.fixture(scope="module")
 def cluster(bare_cluster):
-    """The three-node example. Unlike in a profile, Redis listens on all addresses, as the read-only virtual IP needs."""
+    """Unlike in a profile, Redis listens on all addresses, as the read-only virtual IP needs."""
     bare_cluster.example.deploy("pcs")
     return bare_cluster
 
@@ -47,9 +28,8 @@ def with_rules(cluster, request):
     cluster.wait_healthy()
     cluster.cleanup()
     cluster.settle()
-    cluster.read_ip = re.sub(r"\d+$", "101", cluster.example.vip)
     try:
-        deploy(cluster, request.param, cluster.read_ip)
+        add_rules(cluster, request.param)
         wait_read_ip_on_replica(cluster)
         # A Sentinel that has stalled stays in TILT mode for 30 s, and its node gets no score until then.
         cluster.wait_attributes("sentinel-status", dict.fromkeys(cluster.roles(), "ok"), 60)
@@ -65,33 +45,9 @@ def with_rules(cluster, request):
         cluster.wait_healthy()
 
 
-def read_ip_node(cluster):
-    node = cluster.crm_mon().find("resources/resource[@id='read-ip'][@active='true']/node")
-    return None if node is None else node.get("name")
-
-
-def wait_read_ip_on_replica(cluster):
-    """Returns the node of the read-only virtual IP, once a client reaches that node's replica through it."""
-
-    def serving_replica():
-        name = read_ip_node(cluster)
-        if name is None or not cluster.is_linked(name, cluster.promoted()):
-            return None
-        info = cluster._cli(cluster.read_ip, REDIS, ("INFO", "server"))
-        return name if cluster.run_id(name) in info else None
-
-    return cluster.wait(serving_replica, 60, "the read-only virtual IP runs on a connected replica")
-
-
 def failed_role_changes(cluster):
     """Returns failed promotions and demotions. They occur if Pacemaker and redis-watch choose different nodes."""
     return [failure for failure in cluster.failures() if "mote_" in failure[1]]
-
-
-def isolate_sentinels(cluster, *names):
-    """Blocks all traffic to and from the Sentinels of these nodes."""
-    for name in names:
-        cluster.node(name).drop(SENTINEL)
 
 
 def test_the_role_leaves_a_sentinel_without_quorum_and_stays_where_none_has_one(with_rules):
