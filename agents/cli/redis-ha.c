@@ -49,14 +49,39 @@ static const char *describe_bad_option(const struct verb *verb, int code, char *
     return text_format("option '--%s' does not take a value", option->name);
 }
 
+/* Host names ignore case, so people type them in any. */
+static const char *as_spelled(const char *placeholder, const char *value)
+{
+    return value && str_eq(placeholder, "NODE") ? cli_node_name(value) : value;
+}
+
 static void store_option(struct cli_args *args, const struct verb_option *option, const char *value)
 {
-    char *assignment = xasprintf("%s=%s", option->name, value ? value : "");
+    char *assignment =
+        xasprintf("%s=%s", option->name, value ? as_spelled(option->value, value) : "");
 
     if (option->is_repeatable)
         strlist_add(&args->options, assignment);
     else
         strlist_assign(&args->options, assignment);
+}
+
+static bool is_help_option(const char *argument)
+{
+    return str_eq(argument, "--help") || str_eq(argument, "-h");
+}
+
+/* A command may have options of its own, even in front. `argument` may be NULL. */
+static bool begins_command(const struct verb *verb, const char *argument)
+{
+    if (!verb->takes_command || is_help_option(argument))
+        return false;
+    for_each_verb_option (option, verb) {
+        if (str_eq(argument, text_format("--%s", option->name)) ||
+            str_starts(argument, text_format("--%s=", option->name)))
+            return false;
+    }
+    return true;
 }
 
 /* Parses everything after argv[0] into `args`. */
@@ -75,7 +100,8 @@ static enum parse_result parse_arguments(const struct verb *verb, int argc, char
                             .has_arg = option->value ? required_argument : no_argument,
                             .val = OPTION_BASE + index};
     }
-    while ((code = getopt_long(argc, argv, ":h", long_options, nullptr)) != -1) {
+    while (!begins_command(verb, argv[optind]) &&
+           (code = getopt_long(argc, argv, ":h", long_options, nullptr)) != -1) {
         if (code == 'h')
             return PARSE_HELP;
         if (code < OPTION_BASE) {
@@ -83,6 +109,11 @@ static enum parse_result parse_arguments(const struct verb *verb, int argc, char
             return PARSE_ERROR;
         }
         store_option(args, &verb->options[code - OPTION_BASE], optarg);
+    }
+    args->resource = strlist_lookup(&args->options, "resource");
+    if (verb->takes_command) {
+        args->command = argv + optind + str_eq(argv[optind], "--");
+        return PARSE_OK;
     }
     if (argc - optind > operands_max && verb->reads_secret) {
         print_usage_error(verb, "too many arguments; the password is read from standard input");
@@ -93,8 +124,7 @@ static enum parse_result parse_arguments(const struct verb *verb, int argc, char
                           text_format("unexpected argument '%s'", argv[optind + operands_max]));
         return PARSE_ERROR;
     }
-    args->operand = argv[optind];
-    args->resource = strlist_lookup(&args->options, "resource");
+    args->operand = as_spelled(verb->operand, argv[optind]);
     return PARSE_OK;
 }
 
@@ -134,11 +164,6 @@ static int reject_unknown_verb(const char *name)
 {
     print_usage_error(nullptr, text_format("unknown verb '%s'", name));
     return CLI_NOT_DONE;
-}
-
-static bool is_help_option(const char *argument)
-{
-    return str_eq(argument, "--help") || str_eq(argument, "-h");
 }
 
 /*

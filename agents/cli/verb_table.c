@@ -55,9 +55,7 @@ const struct verb verb_table[] = {
             "fail, and prints a remedy for each. It includes the findings of `status`, and tests "
             "each redis.conf with a scratch server. Requires root.\n"
             "Run a remedy on the node under which it is listed, and a remedy for all nodes on any "
-            "one of them. A change to redis.conf takes effect when that server next starts. "
-            "Unless a remedy sets it, `redis-cli` needs the password in the environment variable "
-            "`REDISCLI_AUTH`.",
+            "one of them. A change to redis.conf takes effect when that server next starts.",
         .options =
             {
                 {.name = "all",
@@ -140,6 +138,37 @@ const struct verb verb_table[] = {
         .example = "redis-ha switchover n3",
     },
     {
+        .name = "cli",
+        .run = cli_client,
+        .needs_server = true,
+        .takes_command = true,
+        .operand = "COMMAND...",
+        .summary = "Run redis-cli as the administrator",
+        .description =
+            "Runs the server's own `redis-cli` or `valkey-cli` with the cluster's login and TLS "
+            "files. It connects to the primary, through its gate if it has one. Requires root.\n"
+            "Give the options below first. All further arguments go to `redis-cli`, such as `-n 2 "
+            "DBSIZE` or `--scan`. Without a command, it reads commands from the terminal or from "
+            "standard input. Send a command that has a password in that way, because every user "
+            "can see the arguments of a program.\n"
+            "`CONFIG SET` and `ACL SETUSER` change one server until it restarts. Run `redis-ha "
+            "sync --save` after them.",
+        .options = {{.name = "node",
+                     .value = "NODE",
+                     .help = "Connect to the server on NODE itself, whatever its role. That also "
+                             "works while the gate holds replies. Do not write data in this way: "
+                             "such a write can be lost."},
+                    {.name = "user",
+                     .value = "NAME",
+                     .help =
+                         "Log in as NAME, with the password in the environment variable "
+                         "`REDISCLI_AUTH`. This is for a cluster whose own user is restricted."},
+                    RESOURCE_OPTION},
+        .exit_codes = {"The command succeeded, or all of standard input was sent.",
+                       "There was no connection, or the reply to COMMAND is an error."},
+        .example = "redis-ha cli CONFIG SET maxmemory 4gb",
+    },
+    {
         .name = "sync",
         .run = cli_sync,
         .needs_server = true,
@@ -153,19 +182,24 @@ const struct verb verb_table[] = {
             "It asks before it deletes a user, changes the passwords of one, takes a permission "
             "away, or overwrites a setting that may be needed. Without a terminal it then changes "
             "nothing, unless `--yes` is given.\n"
-            "It changes neither redis.conf nor the ACL file, so a server that restarts returns to "
-            "what its files say. Modules, versions and settings that need a restart are only "
-            "reported.",
+            "Without `--save`, a server that restarts returns to what its files say. Modules, "
+            "versions and settings that need a restart are only reported.",
         .options = {{.name = "from",
                      .value = "NODE",
                      .help = "Copy from NODE to all other servers, including the primary."},
+                    {.name = "save",
+                     .help = "Also write the result to each node's redis.conf, included files or "
+                             "ACL file. Only the lines that differ are replaced, and an edit that "
+                             "awaits a restart stays. Nothing is changed unless every node has "
+                             "tested its new files."},
                     {.name = "yes", .help = "Delete and overwrite without asking."},
-                    {.name = "dry-run", .help = "Only list the differences."},
+                    {.name = "dry-run",
+                     .help = "Only list the differences, and with `--save` the edit of each file."},
                     RESOURCE_OPTION},
         .exit_codes = {"All servers match, or this was a dry run.",
                        "Nothing was changed, and differences may remain.",
                        "Some differences were removed, but others remain."},
-        .example = "redis-ha sync --dry-run",
+        .example = "redis-ha sync --save",
     },
     {
         .name = "restart",

@@ -25,6 +25,7 @@ struct verb {
     int (*run)(const struct cli_args *args);
     const char *operand;    /* The placeholder for the positional argument; NULL if it has none. */
     bool requires_operand;  /* The verb itself reports a missing operand, with advice. */
+    bool takes_command;     /* The first argument that is none of its options begins a command. */
     bool needs_local_watch; /* --resource defaults to the resource of the only local redis-watch. */
     bool needs_server;      /* It is refused on a proxy node. */
     bool needs_ring;        /* It is refused while Corosync delivers no messages. */

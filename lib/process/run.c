@@ -189,6 +189,13 @@ const char *run_find_program(const char *name)
     return nullptr;
 }
 
+int run_instead(const char *const *argv)
+{
+    (void)signal(SIGPIPE, SIG_DFL);
+    execv(argv[0], (char *const *)argv);
+    return -errno;
+}
+
 const char *run_last_line(struct run_result *result)
 {
     char *last = nullptr, *state = nullptr;

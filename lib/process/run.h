@@ -49,6 +49,11 @@ struct run_result {
 [[nodiscard]] int run_program_as(const struct run_options *options, const char *const *argv,
                                  struct run_result *result);
 /*
+ * Replaces this process by the program at the path argv[0], which keeps the terminal. Returns only
+ * on failure, with a negative errno value.
+ */
+[[nodiscard]] int run_instead(const char *const *argv);
+/*
  * Returns the path of a program in the standard directories, regardless of PATH, or NULL if it is
  * not installed. The result is valid until the process exits. This is thread-safe.
  */

@@ -34,6 +34,7 @@ constexpr int TEXT_MAX = 16 * 1024 * 1024;
 struct setting {
     char *key;             /* Normalized by redis_conf_canonical_key(). */
     struct strlist tokens; /* The first is the key. */
+    struct redis_conf_line place;
     bool is_included;
     bool is_repeated;  /* It follows a line of the main file, or one with the same value. */
     uint64_t checksum; /* Of all lines with this key. */
@@ -48,6 +49,7 @@ struct redis_conf {
     size_t count;
     struct strlist monitored; /* The names of all `sentinel monitor` lines. */
     struct strlist files;     /* The paths of all files that were read. */
+    struct strlist includes;  /* For each of those, the argument of its `include`, or "". */
     struct strlist modules;   /* The paths of all `loadmodule` lines. */
     struct strlist logfiles;  /* The absolute paths of all `logfile` lines. */
     struct user *users;       /* One for each `role` and `user` line, except `default`. */
@@ -120,6 +122,7 @@ void redis_conf_free(struct redis_conf **conf)
     tdestroy((*conf)->settings, setting_free);
     strlist_clear(&(*conf)->monitored);
     strlist_clear(&(*conf)->files);
+    strlist_clear(&(*conf)->includes);
     strlist_clear(&(*conf)->modules);
     strlist_clear(&(*conf)->logfiles);
     free((*conf)->users);
@@ -157,6 +160,13 @@ bool redis_conf_is_included(const struct redis_conf *conf, const char *key)
     return setting && setting->is_included;
 }
 
+struct redis_conf_line redis_conf_last_line(const struct redis_conf *conf, const char *key)
+{
+    const struct setting *setting = find_setting(conf, key);
+
+    return setting ? setting->place : (struct redis_conf_line){};
+}
+
 bool redis_conf_may_be_rewritten(const struct redis_conf *conf, const char *key)
 {
     const struct setting *setting = find_setting(conf, key);
@@ -174,6 +184,16 @@ const struct strlist *redis_conf_monitored_names(const struct redis_conf *conf)
     static const struct strlist none;
 
     return conf ? &conf->monitored : &none;
+}
+
+const struct strlist *redis_conf_files(const struct redis_conf *conf)
+{
+    return &conf->files;
+}
+
+const struct strlist *redis_conf_includes(const struct redis_conf *conf)
+{
+    return &conf->includes;
 }
 
 bool redis_conf_has_file(const struct redis_conf *conf, const char *path)
@@ -320,9 +340,11 @@ char *redis_conf_path(const struct redis_conf *conf, const char *key)
 /* A file that is being read. */
 struct source {
     const char *path;
+    size_t file; /* Its index in `files`. */
     int line;
     int depth;
-    bool is_acl; /* The file is the aclfile. */
+    const char *include; /* The argument of the `include` that is being read, or NULL. */
+    bool is_acl;         /* The file is the aclfile. */
 };
 
 struct reader {
@@ -478,6 +500,7 @@ static int reader_add(struct reader *reader, const struct source *source, struct
     *setting = (struct setting){
         .key = redis_conf_canonical_key(tokens->item[0]),
         .tokens = *tokens,
+        .place = {.file = source->file, .number = source->line},
         .is_included = source->depth > 0,
         .checksum = hash_arguments(STR_HASH_START + checksum_of(conf, tokens->item[0]), tokens)};
     *tokens = (struct strlist){};
@@ -564,11 +587,13 @@ static int include_glob(struct reader *reader, const char *pattern, const struct
 static int include(struct reader *reader, const char *name, const struct source *source)
 {
     cleanup_free char *path = resolve_path(reader->conf->directory, name);
+    struct source parent = *source;
     int rc;
 
+    parent.include = name;
     reader->is_after_include = false;
-    rc = strpbrk(name, "*?[") ? include_glob(reader, name, source)
-                              : read_file(reader, path, source, false);
+    rc = strpbrk(name, "*?[") ? include_glob(reader, name, &parent)
+                              : read_file(reader, path, &parent, false);
     reader->is_after_include = true;
     return rc;
 }
@@ -701,7 +726,10 @@ static int read_file(struct reader *reader, const char *path, const struct sourc
         return reader_fail(reader, -EINVAL, &source, REDIS_CONF_NUL_PROBLEM);
     if (rc)
         return reader_fail_file(reader, rc, path, parent);
+    source.file = reader->conf->files.count;
     strlist_append(&reader->conf->files, path, nullptr);
+    strlist_append(&reader->conf->includes, parent && parent->include ? parent->include : "",
+                   nullptr);
     rest = text;
     length = strlen(text);
     reader->text += length;

@@ -102,6 +102,22 @@ const struct strlist *redis_conf_outline(const struct redis_conf *conf);
  */
 const struct strlist *redis_conf_monitored_names(const struct redis_conf *conf);
 
+/*
+ * Returns the paths of all files in the order of reading: the main file, the included ones, and any
+ * ACL file. `conf` owns this list and the next.
+ */
+const struct strlist *redis_conf_files(const struct redis_conf *conf);
+/* Returns for each of those the argument of the `include` that has named it, or "". */
+const struct strlist *redis_conf_includes(const struct redis_conf *conf);
+
+struct redis_conf_line {
+    size_t file; /* An index of redis_conf_files(). */
+    int number;  /* The first line is 1, and 0 stands for none. */
+};
+
+/* Returns the place of the last line with this key. */
+struct redis_conf_line redis_conf_last_line(const struct redis_conf *conf, const char *key);
+
 /* Returns true if `path` is the main file, an included one or the ACL file. `conf` may be NULL. */
 bool redis_conf_has_file(const struct redis_conf *conf, const char *path);
 

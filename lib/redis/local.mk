@@ -6,6 +6,7 @@ lib_librha_a_SOURCES += \
 	%D%/client_list.c %D%/client_list.h \
 	%D%/conf.c %D%/conf.h \
 	%D%/conf_bind.c \
+	%D%/conf_edit.c %D%/conf_edit.h \
 	%D%/conf_password.c %D%/conf_password.h \
 	%D%/conf_text.c %D%/conf_text.h \
 	%D%/credentials.c %D%/credentials.h \

@@ -1139,8 +1139,8 @@ static void report_reason(const char *name, char *reason)
     X(no_seccomp, OK, "sandbox-incomplete lacks_seccomp=yes", report(n3, "sandbox-lacks=seccomp ")) \
     X(one_password, OK, "clients-are-administrators nodes=n3", \
       report(n2, "default-is-admin=0"); report(n3, "default-is-admin=1")) \
-    X(remedy_for_the_administrator, OK, "persistence-disabled has_admin=yes", \
-      report(n3, "saves=0\nadmin-auth=1")) \
+    X(remedy_for_a_restricted_user, OK, "persistence-disabled server=n3 has_own_user=yes", \
+      report(n3, "saves=0\nown-user=1")) \
     X(large_maxmemory, OK, "maxmemory-too-high value=2846mb", report(n3, "limit=6000000000")) \
     X(maxmemory_leaves_nothing_to_the_system, OK, "maxmemory-too-high node=n3", \
       report(n3, "memory=3300000000\nlimit=1650000000")) \
@@ -1359,10 +1359,8 @@ static void report_reason(const char *name, char *reason)
     X(versions, OK, "version-mismatch local=7.2.4 common=7.0.15", report(n3, "same.version=7.2.4")) \
     X(unsaved_user, OK, "users-not-saved node=n3 report=app", report(n3, "unsaved-users=app")) \
     X(users_not_listed, OK, "files-not-compared node=n3", report(n3, "users-failed=timed out")) \
-    X(unsaved_limit, OK, "settings-not-saved node=n3 \"lines='maxmemory 9'\"", \
-      report(n3, "unsaved-harmful=maxmemory is 5 instead of 9\nunsaved-lines=maxmemory 9")) \
-    X(hostile_unsaved_lines, OK, "settings-not-saved lines=", \
-      report(n3, "unsaved-harmful=x\nunsaved-lines=loadmodule x;maxmemory $(id);save")) \
+    X(unsaved_limit, OK, "settings-not-saved node=n3", \
+      report(n3, "unsaved-harmful=maxmemory is 5 instead of 9")) \
     X(unsaved_frequency, OK, "files-differ node=n3", \
       report(n3, "unsaved-harmful=\nunsaved-harmless=hz is 10 instead of 20")) \
     X(edited_limit, OK, "edits-not-applied node=n3", \

@@ -61,9 +61,9 @@ static void checker_of_the_same_product_is_preferred(void **state)
 {
     cleanup_free char *server = make_program("redis-server", "ValkeyModule_OnLoad", 0);
     cleanup_free char *other = make_program("redis-check-rdb", "-", 0);
-    cleanup_free char *first = product_find_rdb_checker(server);
+    cleanup_free char *first = product_find_tool(server, PROGRAM_RDB_CHECKER);
     cleanup_free char *own = make_program("valkey-check-rdb", "-", 0);
-    cleanup_free char *second = product_find_rdb_checker(server);
+    cleanup_free char *second = product_find_tool(server, PROGRAM_RDB_CHECKER);
 
     assert_string_equal(first, other);
     assert_string_equal(second, own);

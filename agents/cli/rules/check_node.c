@@ -7,7 +7,6 @@
 #include "agents/cli/rules/private.h"
 
 #include "agents/cli/facts/save_fit.h"
-#include "lib/ha/redis_resource/messages/differences.h"
 #include "lib/ha/resource/product.h"
 #include "lib/ha/resource/versions.h"
 #include <string.h>
@@ -104,38 +103,14 @@ static void check_comparison(const struct facts *facts, const struct facts_node 
                  facts_selfcheck(node)->comparison_failure);
 }
 
-/* Returns those of the node's lines that a remedy may append to redis.conf, as shell words. */
-static const char *advisable_lines(const char *reported)
-{
-    cleanup_free char *copy = xstrdup(reported);
-    cleanup_strlist struct strlist lines = {};
-
-    for (char *rest = copy, *value; (value = strsep(&rest, ";"));) {
-        const char *name = strsep(&value, " ");
-
-        if (!value || !setting_may_be_advised(name, value))
-            continue;
-        if (str_eq(name, "save")) /* Its lines add up. */
-            strlist_add(&lines, shell_quote("save \"\""));
-        strlist_add(&lines, shell_quote(text_format("%s %s", name, value)));
-    }
-    return text_join(&lines, " ");
-}
-
 static void check_files(const struct facts *facts, const struct facts_node *node,
                         struct findings *findings)
 {
     const struct selfcheck *check = facts_selfcheck(node);
-    struct finding *harmful =
-        add_reported(findings, FINDING_SETTINGS_NOT_SAVED, node, check->unsaved_harmful);
 
+    add_reported(findings, FINDING_SETTINGS_NOT_SAVED, node, check->unsaved_harmful);
     add_reported(findings, FINDING_FILES_DIFFER, node, check->unsaved_harmless);
     add_reported(findings, FINDING_EDITS_NOT_APPLIED, node, check->pending_edits);
-    /* Without the configuration, the path of redis.conf is not known. */
-    if (harmful && facts->config.is_known) {
-        set_config_line(harmful, facts, node, nullptr);
-        finding_set(harmful, "lines", advisable_lines(check->unsaved_lines));
-    }
 }
 
 bool restarts_without_fsync(const struct facts *facts, const struct facts_node *node)

@@ -277,19 +277,11 @@ const char *redis_cli_program(const struct facts_node *node)
     return products[PRODUCT_REDIS].programs[PROGRAM_CLIENT];
 }
 
-/* The command is rebuilt from known parts, so that another node cannot choose what root runs. */
+/* A user that was made for the cluster alone may lack the permission for a remedy. */
 struct finding *set_redis_cli(struct finding *finding, const struct facts_node *node)
 {
-    const struct selfcheck *check = facts_selfcheck(node);
-    const char *command = redis_cli_program(node);
-
-    if (str_eq(check->cli, text_format("%s --tls", command)))
-        command = check->cli;
-    if (check->port > 0 && check->port != REDIS_PORT)
-        command = text_format("%s -p %" PRId64, command, check->port);
-    if (check->has_admin_auth)
-        command = text_format("%s --user " ADMIN_USER, command);
-    finding_set(finding, "cli", command, "has_admin", finding_flag(check->has_admin_auth));
+    finding_set(finding, "server", node->name, "has_own_user",
+                finding_flag(facts_selfcheck(node)->has_own_user));
     return finding;
 }
 

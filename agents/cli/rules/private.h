@@ -209,7 +209,7 @@ struct finding *add_from_failure(struct findings *findings, enum finding_id id, 
 
 /* Returns the name of the client that the node has reported, or else "redis-cli". */
 const char *redis_cli_program(const struct facts_node *node);
-/* Sets the arguments of REDIS_CLI, which reaches the server on its own node. Returns `finding`. */
+/* Sets the arguments of REDIS_CLI, which reaches that node's server. Returns `finding`. */
 struct finding *set_redis_cli(struct finding *finding, const struct facts_node *node);
 /* Sets the arguments of the command that appends `line` to the node's redis.conf. */
 void set_config_line(struct finding *finding, const struct facts *facts,

@@ -26,6 +26,7 @@ enum cli_exit {
 struct cli_args {
     struct strlist options; /* "NAME=VALUE" for each option, or "NAME=" for a flag. */
     const char *operand;    /* The positional argument, or NULL. */
+    char **command;         /* With `takes_command`, all arguments from there on, up to a NULL. */
     const char *resource;   /* The Redis resource. NULL if none was given or required. */
 };
 
@@ -38,6 +39,7 @@ int cli_history(const struct cli_args *args);
 int cli_force_promote(const struct cli_args *args);
 int cli_metrics(const struct cli_args *args);
 int cli_restart(const struct cli_args *args);
+int cli_client(const struct cli_args *args);
 int cli_sync(const struct cli_args *args);
 int cli_backup(const struct cli_args *args);
 int cli_restore(const struct cli_args *args);
@@ -121,6 +123,13 @@ int cli_require_server(const char *verb);
 
 /* Refuses to continue if the local redis-watch reports a standby. Returns an exit code. */
 int cli_require_active(const struct report *report);
+
+/* Returns the name of the node that differs from `name` only in case, or else `name`. */
+const char *cli_node_name(const char *name);
+/* Returns a clause that says so, and lists the Redis resources that the cluster has. */
+const char *cli_no_such_resource(void);
+/* Refuses `name`, which the report lacks, and lists the nodes that it has. Returns an exit code. */
+int cli_refuse_node(const struct report *report, const char *name);
 
 /* Queries the local redis-watch for its report. Prints an error and returns false on failure. */
 bool cli_query_report(const char *resource, struct report *report);

@@ -25,7 +25,6 @@
 #include <sys/stat.h>
 
 constexpr int TEXT_MAX = 16 << 20;
-constexpr int ATTEMPTS = 3; /* A scratch server may be too slow on a busy machine. */
 
 struct trial {
     const char *path, *lines;
@@ -113,14 +112,10 @@ static const char *with_remedy(const char *failure)
 
 static struct scratch_result start_scratch(const struct dump *dump, bool *has_started)
 {
-    struct scratch_result result = {.outcome = SCRATCH_NOT_VERIFIED};
+    cleanup_scratch_config struct scratch_config config = {};
+    struct scratch_result result = scratch_try_config(dump, &config);
 
-    for (int i = 0; i < ATTEMPTS && result.outcome == SCRATCH_NOT_VERIFIED; i++) {
-        cleanup_scratch_config struct scratch_config config = {};
-
-        result = scratch_test_config(dump, &config);
-        *has_started = config.has_started;
-    }
+    *has_started = config.has_started;
     return result;
 }
 

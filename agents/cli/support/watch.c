@@ -25,6 +25,7 @@ constexpr int POLL_MS = 20;
 
 int cli_print_failure(bool changed, const char *reason)
 {
+    fflush(stdout);
     fprintf(stderr, "%s%s\n", changed ? "Not completed: " : "Not done: ", reason);
     return changed ? CLI_FAILED : CLI_NOT_DONE;
 }
@@ -192,14 +193,57 @@ int cli_require_ring(void)
     return CLI_DONE;
 }
 
+const char *cli_node_name(const char *name)
+{
+    cleanup_strlist struct strlist resources = cli_local_resources();
+    const char *match = name;
+    struct report report;
+
+    for (size_t i = 0; i < resources.count; i++) {
+        if (report_query(resources.item[i], REPORT_NOW, deadline_in(RING_PROBE_MS), &report))
+            continue;
+        if (report_find(&report, name))
+            return name;
+        for_each_node (node, &report) {
+            if (strcasecmp(node->name, name) == 0)
+                match = text_format("%s", node->name);
+        }
+    }
+    return match;
+}
+
+const char *cli_no_such_resource(void)
+{
+    cleanup_strlist struct strlist configured = {};
+
+    if (cib_resources_of("redis", deadline_in(CIB_QUERY_MS), &configured) || !configured.count)
+        return "this cluster has no such ocf:redis-ha:redis resource";
+    return text_format("this cluster has no such ocf:redis-ha:redis resource, but only %s",
+                       format_list(&configured));
+}
+
+int cli_refuse_node(const struct report *report, const char *name)
+{
+    cleanup_strlist struct strlist names = {};
+
+    for_each_node (node, report)
+        strlist_append(&names, node->name, nullptr);
+    return cli_refuse("%s does not run Redis. Its nodes are %s.", name, format_list(&names));
+}
+
 bool cli_query_report(const char *resource, struct report *report)
 {
     int rc = report_query(resource, REPORT_NOW, deadline_in(REQUEST_MS), report);
+    cleanup_strlist struct strlist others = {};
 
-    if (rc)
-        fprintf(stderr, "redis-ha: the redis-watch of %s does not respond on this node: %s\n",
-                resource, strerror(-rc));
-    return rc == 0;
+    if (!rc)
+        return true;
+    fprintf(stderr, "redis-ha: the redis-watch of %s does not respond on this node: %s\n", resource,
+            strerror(-rc));
+    others = cli_local_resources();
+    if (others.count && !strlist_contains(&others, resource))
+        fprintf(stderr, "This node runs only %s.\n", format_list(&others));
+    return false;
 }
 
 bool cli_wait(struct report *report, int64_t timeout_ms, const char *node,

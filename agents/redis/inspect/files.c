@@ -5,6 +5,7 @@
  */
 #include "agents/redis/inspect/files.h"
 
+#include "agents/redis/inspect/lines.h"
 #include "lib/ha/redis_resource/messages/inspect.h"
 #include "lib/ha/redis_resource/running/config_history.h"
 #include <string.h>
@@ -21,7 +22,6 @@ struct comparison {
     const char *tracked; /* The setting that the caller reports itself, or NULL. */
     bool is_tracked_unsaved;
     struct strlist harmful, harmless, pending; /* The texts of the differences. */
-    struct strlist lines;                      /* These would save the harmful settings. */
     struct strlist unsaved_users, changed_users;
 };
 
@@ -193,17 +193,11 @@ static bool is_due_to_update(const struct comparison *comparison,
 static void add_harmful(struct comparison *comparison, const struct difference *difference)
 {
     const char *name = difference->name;
-    const char *value = strlist_lookup(&comparison->running->settings, name);
 
-    if (difference->subject == DIFFERENCE_USER && !running_config_user(&comparison->files, name)) {
+    if (difference->subject == DIFFERENCE_USER && !running_config_user(&comparison->files, name))
         strlist_append(&comparison->unsaved_users, name, nullptr);
-        return;
-    }
-    strlist_append(&comparison->harmful, difference->text, nullptr);
-    if (difference->subject != DIFFERENCE_SETTING || str_eq(name, comparison->tracked))
-        return;
-    if (setting_may_be_advised(name, value))
-        strlist_add(&comparison->lines, xasprintf("%s %s", name, value));
+    else
+        strlist_append(&comparison->harmful, difference->text, nullptr);
 }
 
 static void classify(struct comparison *comparison, const struct difference *difference)
@@ -260,13 +254,12 @@ static char *list_users(struct strlist *names)
 
 static void write_reply(struct comparison *comparison, unsigned unknown, struct strlist *reply)
 {
-    cleanup_strlist struct strlist lines = comparison->lines, history = {};
+    cleanup_strlist struct strlist history = {};
     struct inspect_files_result result = {
         .unknown = unknown,
         .harmful = summarize(&comparison->harmful),
         .harmless = summarize(&comparison->harmless),
         .pending = summarize(&comparison->pending),
-        .lines = strlist_join((const char *const *)lines.item, ";", ";"),
         .unsaved_users = list_users(&comparison->unsaved_users),
         .changed_users = list_users(&comparison->changed_users),
         .is_tracked_unsaved = comparison->is_tracked_unsaved,
@@ -297,6 +290,80 @@ void files_compare(const struct strlist *request, const struct running_config *r
     observe_the_rest(&comparison);
     write_reply(&comparison, list.unknown, reply);
     running_config_clear(&comparison.files);
+}
+
+/* ---- The edits that remove the differences ---- */
+
+/* Returns true if `redis-ha sync` has nothing to copy for the subject of this difference. */
+static bool is_in_sync(const struct running_config *running, const struct running_config *source,
+                       const struct difference *difference)
+{
+    const char *name = difference->name, *own, *wanted;
+    bool is_harmful;
+
+    if (difference->subject == DIFFERENCE_SETTING)
+        return str_eq(strlist_lookup(&running->settings, name),
+                      strlist_lookup(&source->settings, name));
+    if (difference->subject == DIFFERENCE_ROLE)
+        return str_eq(running_config_role(running, name), running_config_role(source, name));
+    own = running_config_user(running, name);
+    wanted = running_config_user(source, name);
+    return own && wanted ? !user_rules_compare(own, wanted, true, &is_harmful) : own == wanted;
+}
+
+static bool can_be_saved(const struct difference *difference)
+{
+    if (difference->subject == DIFFERENCE_SETTING)
+        return setting_is_shared(difference->name);
+    return difference->subject == DIFFERENCE_USER || difference->subject == DIFFERENCE_ROLE;
+}
+
+static void add_left(const struct difference *difference, const char *why, struct strlist *reply)
+{
+    strlist_add(reply, xasprintf(INSPECT_FILES_LEFT "=in the files, %s: not changed, because %s",
+                                 difference->text, why));
+}
+
+/* Reports what only the local server has, and what its node's operator must save. */
+static void find_unsaved(const struct comparison *own, struct strlist *reply)
+{
+    cleanup_differences struct differences list = {};
+
+    differences_find(&own->files, own->running, nullptr, &list);
+    for_each_difference(difference, &list)
+    {
+        if (can_be_saved(difference) || is_due_to_update(own, difference) ||
+            observe_difference(own, difference) == CONFIG_CHANGE_IN_FILES)
+            continue;
+        add_left(difference, "that has to be edited on each node", reply);
+    }
+}
+
+void files_plan_edits(const struct strlist *request, const struct running_config *running,
+                      const struct running_config *source, struct strlist *reply)
+{
+    struct comparison own = {.running = running, .history = open_history(request)};
+    struct comparison wanted = {.running = source};
+    cleanup_differences struct differences list = {};
+    cleanup_strlist struct strlist unused = {};
+
+    read_files(request, &own);
+    read_files(request, &wanted);
+    differences_find(&wanted.files, source, nullptr, &list);
+    for_each_difference(difference, &list)
+    {
+        if (!can_be_saved(difference) || is_due_to_update(&wanted, difference))
+            continue;
+        if (is_in_sync(running, source, difference) &&
+            observe_difference(&own, difference) == CONFIG_CHANGE_IN_FILES)
+            add_left(difference, "that edit awaits a restart", reply);
+        else
+            lines_add_edit(source, difference, reply);
+    }
+    find_unsaved(&own, reply);
+    config_history_close(own.history, &unused);
+    running_config_clear(&own.files);
+    running_config_clear(&wanted.files);
 }
 
 /* ---- Files with which Redis cannot start ---- */

@@ -11,5 +11,8 @@ void files_compare(const struct strlist *request, const struct running_config *r
 /* Serves one that has INSPECT_FILES_UNUSABLE. */
 void files_find_changes(const struct strlist *request, const struct running_config *running,
                         struct strlist *reply);
+/* Serves one of inspect_plan_edits(). */
+void files_plan_edits(const struct strlist *request, const struct running_config *running,
+                      const struct running_config *source, struct strlist *reply);
 
 #endif

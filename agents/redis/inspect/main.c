@@ -86,20 +86,28 @@ static void compare_with_files(const struct strlist *request, const struct login
                                struct strlist *reply)
 {
     cleanup_running_config struct running_config running = {.label = "the running server"};
+    cleanup_running_config struct running_config source = {.label = running.label};
+    const char *source_address = strlist_lookup(request, INSPECT_PRIMARY);
+    struct deadline deadline = deadline_in(timeout_of(request));
     int rc = read_server(login, strlist_lookup(request, INSPECT_SERVER),
-                         strlist_lookup(request, LOGIN_OWNER), deadline_in(timeout_of(request)),
-                         &running);
+                         strlist_lookup(request, LOGIN_OWNER), deadline, &running);
     bool has_files = !strlist_lookup(request, INSPECT_FILES_UNUSABLE);
 
-    if (running.has_refused_login)
+    if (!rc && source_address)
+        rc = read_server(login, source_address, false, deadline, &source);
+    if (running.has_refused_login || (!rc && source_address && (running.unknown | source.unknown)))
         rc = -EACCES;
     /* The scratch server was too slow to list its users, or the files no longer allow that. */
     if (!rc && has_files && running.users.count && !strlist_lookup(request, INSPECT_FILES_USER))
         rc = -ENODATA;
     strlist_add(reply, xasprintf(INSPECT_ERROR "=%d", -rc));
-    if (!rc && has_files)
+    if (rc)
+        return;
+    if (source_address)
+        files_plan_edits(request, &running, &source, reply);
+    else if (has_files)
         files_compare(request, &running, reply);
-    else if (!rc)
+    else
         files_find_changes(request, &running, reply);
 }
 

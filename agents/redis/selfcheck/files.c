@@ -22,7 +22,6 @@
 #include <sys/param.h>
 
 constexpr int COMPARISON_MS = 1000;
-constexpr int REPLY_MAX = 16 << 20; /* The history has a line for each user. */
 constexpr int LIMITS_MAX = 4096;
 constexpr int RESERVED_FILES = 32; /* This is CONFIG_MIN_RESERVED_FDS in Redis. */
 
@@ -163,12 +162,29 @@ static void add_all(struct strlist *request, const char *name, const struct strl
         strlist_add_value(request, name, values->item[i]);
 }
 
+void describe_next_start(const struct redis_server *server, const struct scratch_config *scratch,
+                         struct strlist *request)
+{
+    add_all(request, INSPECT_FILES_INFO, &scratch->info);
+    add_all(request, INSPECT_FILES_USER, &scratch->users);
+    add_settings(server, scratch, redis_flag_is_set(server, REDIS_FLAG_OVERRIDES), request);
+}
+
+void describe_history(const struct redis_conf *conf, const struct strlist *history,
+                      struct strlist *request)
+{
+    cleanup_strlist struct strlist checksums = {};
+
+    redis_conf_checksums(conf, &checksums);
+    add_all(request, INSPECT_FILES_CHECKSUM, &checksums);
+    add_all(request, INSPECT_FILES_HISTORY, history);
+}
+
 /* ---- The comparison ---- */
 
 static void print_result(const struct inspect_files_result *result)
 {
     SELFCHECK_PRINT(unsaved_harmful, result->harmful);
-    SELFCHECK_PRINT(unsaved_lines, result->lines);
     SELFCHECK_PRINT(unsaved_harmless, result->harmless);
     SELFCHECK_PRINT(pending_edits, result->pending);
     SELFCHECK_PRINT(config_modified, !result->is_tracked_unsaved);
@@ -184,13 +200,10 @@ static bool compare(const struct redis_server *server, const struct server_state
                     struct strlist *history)
 {
     cleanup_unprivileged struct unprivileged inspector = {.program = INSPECT_PROGRAM,
-                                                          .reply_max = REPLY_MAX};
-    cleanup_strlist struct strlist checksums = {};
+                                                          .reply_max = FILES_REPLY_MAX};
     int rc;
 
-    redis_conf_checksums(server->conf, &checksums);
-    add_all(request, INSPECT_FILES_CHECKSUM, &checksums);
-    add_all(request, INSPECT_FILES_HISTORY, &state->history);
+    describe_history(server->conf, &state->history, request);
     rc = inspect_compare_files(&inspector, request, result, history);
     if (rc)
         SELFCHECK_PRINT(comparison_failure, text_format("the query has failed: %s", strerror(-rc)));
@@ -208,9 +221,7 @@ void report_file_differences(const struct redis_server *server,
     if (state->drift_reason)
         (void)finding_parse_reason(state->drift_reason, &drift, &text);
     inspect_request_files(&server->endpoint, COMPARISON_MS, &request);
-    add_all(&request, INSPECT_FILES_INFO, &scratch->info);
-    add_all(&request, INSPECT_FILES_USER, &scratch->users);
-    add_settings(server, scratch, redis_flag_is_set(server, REDIS_FLAG_OVERRIDES), &request);
+    describe_next_start(server, scratch, &request);
     strlist_add_value(&request, INSPECT_FILES_TRACKED, strlist_lookup(&drift, "setting"));
     if (compare(server, state, &request, &result, &history)) {
         config_history_replace(server->context, &state->history, &history);

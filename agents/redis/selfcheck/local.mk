@@ -6,6 +6,8 @@ agents_redis_redis_selfcheck_SOURCES = \
 	%D%/formats.c \
 	%D%/gate.c \
 	%D%/main.c %D%/private.h \
+	%D%/persist.c %D%/persist.h \
+	%D%/persist_files.c \
 	%D%/save.c \
 	%D%/settings.c \
 	%D%/start.c \

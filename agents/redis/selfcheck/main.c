@@ -6,10 +6,12 @@
  */
 #include "agents/redis/selfcheck/private.h"
 
+#include "agents/redis/selfcheck/persist.h"
 #include "config.h"
 #include "lib/base/file.h"
 #include "lib/corosync/votes.h"
 #include "lib/ha/redis_resource/data/data_files.h"
+#include "lib/ha/redis_resource/messages/config_save.h"
 #include "lib/ha/redis_resource/messages/dataset.h"
 #include "lib/ha/redis_resource/running/acl_check.h"
 #include "lib/ha/redis_resource/running/config_history.h"
@@ -295,8 +297,9 @@ static const char *configured(const struct redis_server *server, const char *nam
 static void report_settings(const struct redis_server *server)
 {
     SELFCHECK_PRINT(config_file, server->config);
-    SELFCHECK_PRINT(cli, text_format("%s%s", product_client(product_of(server->binary)),
-                                     server->uses_tls ? " --tls" : ""));
+    SELFCHECK_PRINT(cli, product_client(product_of(server->binary)));
+    if (server->credentials.username && !str_eq(server->credentials.username, ADMIN_USER))
+        SELFCHECK_PRINT(has_own_user, true);
     if (str_eq(server->auth_file, ADMIN_AUTH_FILE))
         SELFCHECK_PRINT(has_admin_auth, true);
     SELFCHECK_PRINT(user, server_user(server->params->user, server->binary));
@@ -537,10 +540,12 @@ static void report_proxy(const struct ocf_context *context)
 int main(int argc, char **argv)
 {
     bool is_background = argc == 4 && str_eq(argv[3], SELFCHECK_BACKGROUND_OPTION);
+    bool is_save = argc == 6 && str_eq(argv[3], CONFIG_SAVE_OPTION);
     struct dump dump = {};
 
-    if (argc != 3 && !is_background) {
+    if (argc != 3 && !is_background && !is_save) {
         fputs("Usage: redis-selfcheck RESOURCE NODE [" SELFCHECK_BACKGROUND_OPTION "]\n"
+              "       redis-selfcheck RESOURCE NODE " CONFIG_SAVE_OPTION " STEP SOURCE\n"
               "This program is run by redis-watch and `redis-ha check`.\n",
               stderr);
         return 2;
@@ -548,6 +553,8 @@ int main(int argc, char **argv)
     signal(SIGPIPE, SIG_IGN);
     ocf_complete_path();
     (void)setvbuf(stdout, nullptr, _IOLBF, 0);
+    if (is_save)
+        return persist_config(argv[1], argv[5], str_eq(argv[4], CONFIG_SAVE_WRITE));
     dump.context = helper_context("redis", argv[1], argv[2]);
     dump.context.deadline = deadline_in(SELFCHECK_MS);
     SELFCHECK_PRINT(package_version, PACKAGE_VERSION);

@@ -10,6 +10,8 @@
 #include "lib/ha/scratch/scratch.h"
 
 constexpr int RESPONSE_MS = 500; /* The time limit of one query on this node. */
+constexpr int FILES_REPLY_MAX = 16
+                                << 20; /* Such a reply of redis-inspect has a line for each user. */
 
 /* What the self-check has learned about the running server before it tests the files. */
 struct server_state {
@@ -38,6 +40,12 @@ void report_save_without_login(const struct redis_server *server);
 bool report_start(struct dump *dump, const struct server_state *state);
 /* Prints that the next start could not be tested, and why. */
 void report_start_unverified(const char *reason);
+
+/* These add to a request of inspect_request_files(). A scratch server has just read the files. */
+void describe_next_start(const struct redis_server *server, const struct scratch_config *scratch,
+                         struct strlist *request);
+void describe_history(const struct redis_conf *conf, const struct strlist *history,
+                      struct strlist *request);
 
 /* Prints how the running server differs from the files that a scratch server has just read. */
 void report_file_differences(const struct redis_server *server,

@@ -25,6 +25,7 @@
 #include "agents/redis/watch/gate/replica_port.h"
 #include "agents/redis/watch/monitor/certificates.h"
 #include "agents/redis/watch/monitor/comparison.h"
+#include "agents/redis/watch/monitor/config_saves.h"
 #include "agents/redis/watch/monitor/poller.h"
 #include "agents/redis/watch/monitor/repairs.h"
 #include "agents/redis/watch/monitor/selfchecks.h"
@@ -278,6 +279,8 @@ static int open_modules(void *data)
     watch->gate_mode = gate_mode_open(watch);
     watch->comparison = comparison_open(watch);
     watch->selfchecks = selfchecks_open(watch);
+    if (!watch->proxy_owner)
+        watch->config_saves = config_saves_open(watch);
     watch->repair_monitor = repair_monitor_open(watch);
     watch->path_prober = path_prober_open(watch);
     watch->verdict_publisher = verdict_publisher_open(watch);

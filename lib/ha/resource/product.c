@@ -93,25 +93,26 @@ const char *product_client(const struct product *preferred)
     return path ? basename(path) : preferred->programs[PROGRAM_CLIENT];
 }
 
-/* Returns the path of the checker of `product` in the directory of `binary`, or NULL. */
-static char *find_checker_beside(const char *binary, const struct product *product)
+/* Returns the path of a program of `product` in the directory of `binary`, or NULL. */
+static char *find_beside(const char *binary, const struct product *product,
+                         enum product_program program)
 {
-    cleanup_free char *path = xasprintf("%.*s%s", (int)(basename(binary) - binary), binary,
-                                        product->programs[PROGRAM_RDB_CHECKER]);
+    cleanup_free char *path =
+        xasprintf("%.*s%s", (int)(basename(binary) - binary), binary, product->programs[program]);
 
     return file_is_program(path) ? steal_pointer(&path) : nullptr;
 }
 
-char *product_find_rdb_checker(const char *binary)
+char *product_find_tool(const char *binary, enum product_program program)
 {
     const struct product *product = product_of(binary);
-    char *path = find_checker_beside(binary, product);
+    char *path = find_beside(binary, product, program);
 
     if (!path)
-        path = find_checker_beside(binary, other_than(product));
+        path = find_beside(binary, other_than(product), program);
     if (path)
         return path;
-    return xstrdup(product_find_program(product, PROGRAM_RDB_CHECKER));
+    return xstrdup(product_find_program(product, program));
 }
 
 static const char *first_config(const struct product *product)

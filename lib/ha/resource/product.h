@@ -57,10 +57,10 @@ const char *product_default_program(enum product_program program);
 const char *product_client(const struct product *preferred);
 
 /*
- * Returns the path of the RDB checker for this server, or NULL if there is none. One that is
- * installed beside the server comes first. The caller frees the path.
+ * Returns the path of the client or the RDB checker for this server, or NULL if there is none. One
+ * that is installed beside the server comes first. The caller frees the path.
  */
-char *product_find_rdb_checker(const char *binary);
+char *product_find_tool(const char *binary, enum product_program program);
 
 /*
  * Returns the configuration file of this server if the parameter `config` is not set, or NULL if

@@ -133,7 +133,7 @@ const char *dump_download(const struct dump *dump, const struct report_node *nod
 /* Returns the program that verifies RDB files, or the name of the one that is missing. */
 static const char *find_checker(const struct dump *dump)
 {
-    const char *path = text_own(product_find_rdb_checker(dump->server.binary));
+    const char *path = text_own(product_find_tool(dump->server.binary, PROGRAM_RDB_CHECKER));
 
     return path ? path : product_of(dump->server.binary)->programs[PROGRAM_RDB_CHECKER];
 }

@@ -57,14 +57,17 @@ const char *file_edit_read(struct file_edit *edit, const struct privileges *user
     return nullptr;
 }
 
-/* Returns false with errno set. The directory's default ACL must not admit further readers. */
+/*
+ * Returns false with errno set. The directory's default ACL must not admit further readers. The
+ * owner comes last, because a child of redis-watch may not change the mode of another's file.
+ */
 static bool copy_permissions(const struct file_edit *edit, int fd)
 {
     static const char *const names[] = {"system.posix_acl_access", "security.selinux"};
     char value[XATTR_MAX];
 
     (void)fremovexattr(fd, names[0]);
-    if (fchown(fd, edit->status.st_uid, edit->status.st_gid) < 0)
+    if (fchown(fd, (uid_t)-1, edit->status.st_gid) < 0)
         return false;
     for (size_t i = 0; edit->fd >= 0 && i < ARRAY_SIZE(names); i++) {
         ssize_t size = fgetxattr(edit->fd, names[i], value, sizeof(value));
@@ -72,7 +75,8 @@ static bool copy_permissions(const struct file_edit *edit, int fd)
         if (size > 0 && fsetxattr(fd, names[i], value, (size_t)size, 0) < 0 && errno != ENOTSUP)
             return false;
     }
-    return fchmod(fd, edit->status.st_mode & 0666) == 0;
+    return fchmod(fd, edit->status.st_mode & 0777) == 0 &&
+           fchown(fd, edit->status.st_uid, (gid_t)-1) == 0;
 }
 
 /* Returns false with errno set. */

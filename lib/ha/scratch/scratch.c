@@ -23,6 +23,7 @@
 constexpr int LOAD_MS = 60 * 60 * 1000;
 constexpr int START_MS = 1500;
 constexpr int COMMANDS_MS = 500;
+constexpr int ATTEMPTS = 3;
 #define SCRATCH_AOF "sample.aof"
 /* This many bytes of memory remain for the real server and the rest of the node. */
 #define RESERVE (INT64_C(128) << 20)
@@ -377,6 +378,17 @@ struct scratch_result scratch_test_config(const struct dump *dump, struct scratc
 {
     return run_in_temporary_directory(
         &(struct scratch){.dump = dump, .tests_config = true, .config = config});
+}
+
+struct scratch_result scratch_try_config(const struct dump *dump, struct scratch_config *config)
+{
+    struct scratch_result result = {.outcome = SCRATCH_NOT_VERIFIED};
+
+    for (int i = 0; i < ATTEMPTS && result.outcome == SCRATCH_NOT_VERIFIED; i++) {
+        scratch_config_clear(config);
+        result = scratch_test_config(dump, config);
+    }
+    return result;
 }
 
 struct scratch_result scratch_test_replay(const struct dump *dump)

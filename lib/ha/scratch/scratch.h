@@ -48,6 +48,8 @@ void scratch_config_clear(struct scratch_config *config);
  * prints nothing. It fills *config, which must be zeroed, and which the caller clears.
  */
 struct scratch_result scratch_test_config(const struct dump *dump, struct scratch_config *config);
+/* Does that up to three times, because the server may be too slow on a busy machine. */
+struct scratch_result scratch_try_config(const struct dump *dump, struct scratch_config *config);
 
 /*
  * Works likewise, but has the server load an append-only file with a transaction of ordinary

@@ -156,13 +156,14 @@ def test_a_restart_does_not_revert_a_copied_limit(tutorial):
         assert refusal.returncode == 1 and "[settings-not-saved]" in refusal.stderr
         assert (tutorial.server_processes(), tutorial.promoted()) == (before, primary)
 
-    for name in tutorial.names:
-        finding = wait_finding(tutorial, "n1", "settings-not-saved", "check", on=name)
-        tutorial.shell(name, "\n".join(remedy_commands(finding)))
+    finding = wait_finding(tutorial, "n1", "settings-not-saved", "check", on=primary)
+    tutorial.shell("n1", "\n".join(remedy_commands(finding)))
     tutorial.shell("n1", "redis-ha restart")
     assert {tutorial.info(name)["maxmemory"] for name in tutorial.names} == {larger}
     for name in tutorial.names:
-        tutorial.shell(name, f"sed -i '/^maxmemory {larger}$/d; /^timeout 600$/d' /etc/redis/redis.conf")
+        tutorial.shell(
+            name, f"sed -i 's/^maxmemory .*/maxmemory {tutorial.maxmemory}/; /^timeout 600$/d' /etc/redis/redis.conf"
+        )
     assert "[edits-not-applied]" in tutorial.shell("n1", "redis-ha restart").stderr
     assert {tutorial.info(name)["maxmemory"] for name in tutorial.names} == {tutorial.maxmemory}
 

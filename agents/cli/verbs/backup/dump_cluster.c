@@ -47,7 +47,7 @@ int dump_open_gathered(struct dump *dump, const struct gathered *gathered)
     if (!*facts->resource && !gathered->cluster)
         return cli_refuse("%s.", facts_pacemaker_problem(facts));
     if (!*facts->resource)
-        return cli_refuse("no such Redis resource was found. See redis-ha status.");
+        return cli_refuse("%s.", cli_no_such_resource());
     if (facts->watch == FACTS_RESPONDED)
         rc = cli_open_dump(dump, resource);
     else

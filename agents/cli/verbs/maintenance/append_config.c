@@ -10,7 +10,7 @@
 #include "agents/cli/support/config_trial.h"
 #include "lib/ha/redis_resource/settings/loader.h"
 
-#include "lib/base/fd.h"
+#include "lib/base/file.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -83,6 +83,8 @@ static int test_and_append(int fd, const char *path, const char *lines)
         if (!deadline_sleep(deadline, POLL_MS))
             return cli_refuse("another process has locked %s. Nothing was changed.", path);
     }
+    if (!file_is_same(path, text_format("/proc/self/fd/%d", fd)))
+        return refuse_unchanged("another process has replaced %s meanwhile", path);
     problem = config_trial_append(path, lines);
     if (problem)
         return cli_refuse("%s\nNothing was appended to %s.", problem, path);

@@ -538,7 +538,7 @@ static int prepare(struct restart *run)
     const struct report_node *named = run->only ? report_find(report, run->only) : nullptr;
 
     if (run->only && !named && !run->only_updated)
-        return cli_refuse("%s does not run Redis.", run->only);
+        return cli_refuse_node(report, run->only);
     if (named && named->presence == REPORT_OFFLINE)
         return cli_refuse("%s is offline.", run->only);
     run->is_repair = named && is_due_and_stuck(run, named);

@@ -6,9 +6,13 @@
  * or have a retired password. A first pass therefore finds the changes that cannot be taken back or
  * that alter who can log in, and the second makes only those that the operator has confirmed.
  *
+ * With --save, all nodes test the edits of their files before any server is changed, and make them
+ * once all servers match.
+ *
  * redis-inspect talks to the servers, without privileges; see inspect/sync.c.
  */
 #include "agents/cli/support/cli.h"
+#include "agents/cli/verbs/maintenance/sync_save.h"
 #include "agents/cli/verbs/safeguards/preflight.h"
 #include "lib/ha/redis_resource/messages/dataset.h"
 #include "lib/ha/redis_resource/messages/inspect.h"
@@ -24,7 +28,7 @@ constexpr int REPLY_MAX = 16 << 20; /* In bytes. */
 struct sync {
     struct dump dump;
     struct report report;
-    bool is_dry_run;
+    bool is_dry_run, saves;
     bool is_all_confirmed;
     struct strlist to_confirm; /* The lines that describe the changes which need confirmation. */
     const char *primary_name, *source_name;
@@ -181,24 +185,43 @@ static int confirm(struct sync *run)
     return CLI_DONE;
 }
 
+static int save(struct sync *run)
+{
+    cleanup_gathered struct gathered gathered = {};
+    bool is_complete = sync_save_write(&run->report, run->source_name, &run->has_changed);
+
+    /* The status would otherwise show the differences until the next self-checks. */
+    gather(run->report.resource, GATHER_WATCH_MS, CLI_PACEMAKER_MS, &gathered);
+    gather_selfchecks(gathered.facts[0]);
+    if (!is_complete)
+        return cli_fail(run->has_changed, "not every node has saved its files. Fix the cause "
+                                          "above, and run the command again.");
+    return CLI_DONE;
+}
+
 static int conclude(struct sync *run)
 {
     if (run->is_dry_run) {
+        if (run->saves)
+            (void)sync_save_try(&run->report, run->source_name, true);
         puts("This was a dry run. Nothing was changed.");
         return CLI_DONE;
     }
-    if (run->has_changed)
+    if (run->has_changed && !run->saves)
         puts("Note: redis.conf and the ACL file were not changed. A server that restarts returns "
-             "to what\nits files say, so make the same changes there on every node.");
+             "to what\nits files say. To change those too, add --save.");
     fflush(stdout);
     if (run->is_incomplete)
-        return cli_fail(run->has_changed, "not every server matches %s. See above.",
-                        run->source_name);
+        return cli_fail(run->has_changed, "not every server matches %s%s. See above.",
+                        run->source_name, run->saves ? ", so no file was changed" : "");
+    if (run->saves && save(run))
+        return run->has_changed ? CLI_FAILED : CLI_NOT_DONE;
     cli_wait_for_no_difference(&run->report);
     if (!has_same_primary(run))
         return cli_fail(run->has_changed, "%s may no longer be the primary. See redis-ha status.",
                         run->primary_name);
-    printf("Done. All servers have the users and settings of %s.\n", run->source_name);
+    printf("Done. All servers%s have the users and settings of %s.\n",
+           run->saves ? " and their files" : "", run->source_name);
     return CLI_DONE;
 }
 
@@ -210,10 +233,7 @@ static int open_source(struct sync *run, const char *from)
     const char *error;
 
     if (from && !source)
-        return cli_refuse(
-            "--from: \"%s\" is not a Redis node; expected a node that redis-ha status "
-            "lists.",
-            from);
+        return cli_refuse_node(&run->report, from);
     if (run->report.state != REPORT_HAS_PRIMARY || !primary || !report_has_dataset(primary))
         return cli_refuse("there is no primary. See redis-ha status.");
     if (!report_has_dataset(source))
@@ -234,10 +254,12 @@ static int sync_all(struct sync *run, const char *from)
 
     (void)cli_wait(&run->report, CLI_COMPARISON_MS, nullptr, are_all_compared);
     rc = open_source(run, from);
-    if (!rc && !run->is_dry_run && !run->is_all_confirmed)
-        rc = confirm(run);
     if (rc)
         return rc;
+    if (run->saves && !run->is_dry_run && !sync_save_try(&run->report, run->source_name, false))
+        return refuse_unchanged("not every node can save its files");
+    if (!run->is_dry_run && !run->is_all_confirmed && confirm(run))
+        return CLI_NOT_DONE;
     visit_targets(run, sync_target);
     return conclude(run);
 }
@@ -247,6 +269,7 @@ int cli_sync(const struct cli_args *args)
     struct sync run = {
         .inspector = {.program = cli_helper_program("redis-inspect"), .reply_max = REPLY_MAX},
         .is_dry_run = strlist_lookup(&args->options, "dry-run"),
+        .saves = strlist_lookup(&args->options, "save"),
         .is_all_confirmed = strlist_lookup(&args->options, "yes")};
     int rc;
 

@@ -145,7 +145,7 @@ const char *updates_find(const char *resource, const char *only, struct updates 
         if (!updates->gathered.cluster)
             return text_format("%s.", facts_pacemaker_problem(facts));
         if (!*facts->resource)
-            return "this cluster has no such ocf:redis-ha:redis resource.";
+            return text_format("%s.", cli_no_such_resource());
         self = gather_local_node(facts);
         if (!self)
             return text_format("the name of this node is not known: %s.", tool_failure());

@@ -71,7 +71,7 @@ const char *local_node_open(struct local_node *node, const char *resource)
     if (node->gathered.count > 1)
         return "there are several Redis resources. Select one with --resource ID";
     if (!*node->facts->resource)
-        return "this cluster has no such ocf:redis-ha:redis resource";
+        return cli_no_such_resource();
     node->self = gather_local_node(node->gathered.facts[0]);
     if (!node->self)
         return text_format("the name of this node is not known: %s", tool_failure());

@@ -320,7 +320,9 @@ static int force(struct facts *facts, const char *name, const struct strlist *op
     struct promotion promotion = {.facts = facts, .target = facts_find(facts, name)};
     struct report report;
 
-    if (!promotion.target || !report_has_dataset(&promotion.target->redis))
+    if (!promotion.target)
+        return cli_refuse_node(&facts->report, name);
+    if (!report_has_dataset(&promotion.target->redis))
         return cli_refuse("Redis on %s does not respond, or is still loading its data. See "
                           "redis-ha status.",
                           name);

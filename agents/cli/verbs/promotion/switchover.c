@@ -201,7 +201,7 @@ static int choose_target(struct switchover *run, const char *name)
         return CLI_NOT_DONE;
     }
     if (name && !report_find(report, name))
-        return cli_refuse("%s does not run Redis.", name);
+        return cli_refuse_node(report, name);
 
     preflight_open(&preflight, report->resource, &(struct change){.promoted = CHANGE_ANY_NODE});
     check_targets(run, &preflight);

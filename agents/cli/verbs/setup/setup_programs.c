@@ -77,7 +77,7 @@ static int validate_binary(const struct plan *plan, const char *binary)
                           binary);
     if (!file_is_program(binary))
         return cli_refuse("--binary: %s is not an executable on this node.", binary);
-    checker = product_find_rdb_checker(binary);
+    checker = product_find_tool(binary, PROGRAM_RDB_CHECKER);
     if (validate_owner("--binary", binary) || (checker && validate_owner("--binary", checker)))
         return CLI_NOT_DONE;
     if (redis_binary_is_script(binary))

@@ -44,7 +44,7 @@ int cli_check(const struct cli_args *args)
         return cli_refuse("there are several resources. Select one with --resource ID; `redis-ha "
                           "status` lists them.");
     if (!*gathered.facts[0]->resource)
-        return cli_refuse("this cluster has no such ocf:redis-ha:redis resource.");
+        return cli_refuse("%s.", cli_no_such_resource());
 
     /* Without Pacemaker or Corosync, what redis-watch knows may still name the cause. */
     if (gathered.cluster && !facts_ring_is_stalled(gathered.facts[0]))

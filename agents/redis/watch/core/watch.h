@@ -99,6 +99,7 @@ struct watch {
     struct snapshots *snapshots;
     struct comparison *comparison;
     struct selfchecks *selfchecks;
+    struct config_saves *config_saves;
     struct repair_monitor *repair_monitor;
     struct poller *poller;
     struct certificate_monitor *certificate_monitor;

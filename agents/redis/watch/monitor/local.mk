@@ -4,6 +4,7 @@ agents_libagents_a_SOURCES += \
 	%D%/backlog.c %D%/backlog.h \
 	%D%/certificates.c %D%/certificates.h \
 	%D%/comparison.c %D%/comparison.h \
+	%D%/config_saves.c %D%/config_saves.h \
 	%D%/disk_pace.c %D%/disk_pace.h \
 	%D%/error_table.c %D%/error_table.h \
 	%D%/files.c %D%/files.h \

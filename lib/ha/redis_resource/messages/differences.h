@@ -124,8 +124,5 @@ bool setting_is_harmful(const char *name, const struct running_config *replica,
                         const struct running_config *primary);
 /* Returns true if this value is certainly no secret. */
 bool setting_is_printable(const char *name, const char *value);
-/* Returns true if a remedy may save this setting and value, even if an untrusted node names them.
- */
-bool setting_may_be_advised(const char *name, const char *value);
 
 #endif

@@ -214,7 +214,6 @@ const struct field inspect_files_fields[] = {
     FILES_RESULT("pending", pending),
     FILES_RESULT("harmful", harmful),
     FILES_RESULT("harmless", harmless),
-    FILES_RESULT("lines", lines),
     FILES_RESULT("unsaved-users", unsaved_users),
     FILES_RESULT("changed-users", changed_users),
     FILES_RESULT("tracked-unsaved", is_tracked_unsaved),
@@ -245,6 +244,21 @@ int inspect_compare_files(struct unprivileged *inspector, const struct strlist *
         return reject_reply(inspector);
     strlist_lookup_all(&reply, INSPECT_FILES_HISTORY, history);
     return 0;
+}
+
+int inspect_plan_edits(struct unprivileged *inspector, const struct strlist *request,
+                       struct strlist *edits, struct strlist *left)
+{
+    cleanup_secrets struct strlist reply = {};
+    int rc = call(inspector, request, &reply);
+
+    if (rc)
+        return rc;
+    if (!read_errors(&reply, 1, &rc))
+        return reject_reply(inspector);
+    strlist_lookup_all(&reply, INSPECT_FILES_EDIT, edits);
+    strlist_lookup_all(&reply, INSPECT_FILES_LEFT, left);
+    return rc;
 }
 
 /* ---- Probing ---- */

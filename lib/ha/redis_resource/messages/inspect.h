@@ -137,7 +137,6 @@ struct inspect_files_result {
     char *pending;    /* The differences in which the files were changed last. */
     char *harmful;    /* Of the others, those whose loss could lose data or lock clients out. */
     char *harmless;
-    char *lines; /* The lines, separated by semicolons, that would save harmful settings. */
     /*
      * These are the names of the first 20 users in sorted order, separated by spaces, and followed
      * by "+N:CHECKSUM" if there are N more. Only enabled users count.
@@ -159,6 +158,18 @@ void inspect_request_files(const struct redis_endpoint *server, int64_t timeout_
                                         const struct strlist *request,
                                         struct inspect_files_result *result,
                                         struct strlist *history);
+
+/*
+ * If such a request also has INSPECT_PRIMARY, the reply has the edits with which the local files
+ * would give that server's users and settings. These are lines of redis.conf with secrets, in the
+ * form that conf_edit_add() takes. The others are clauses about differences that remain.
+ */
+#define INSPECT_FILES_EDIT "edit"
+#define INSPECT_FILES_LEFT "left"
+
+/* Sends it, and appends to both lists. Returns the same as inspect_compare_files(). */
+[[nodiscard]] int inspect_plan_edits(struct unprivileged *inspector, const struct strlist *request,
+                                     struct strlist *edits, struct strlist *left);
 
 /* ---- Probing client endpoints ---- */
 

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 lib_librha_a_SOURCES += \
+	%D%/config_save.c %D%/config_save.h \
 	%D%/dataset.c %D%/dataset.h \
 	%D%/differences.c %D%/differences.h \
 	%D%/display.c %D%/display.h \

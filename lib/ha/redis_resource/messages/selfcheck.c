@@ -14,7 +14,6 @@
 #define REPLY_HEADER "redis-ha-checked 1 "
 /* The agent's validation functions print why a start would fail with this prefix. */
 #define EXIT_REASON "ocf-exit-reason:"
-constexpr int FACTS_MAX = 7000; /* A CPG message is limited to 8192 bytes. */
 
 /* ---- The records ---- */
 
@@ -153,13 +152,12 @@ bool request_matches(const char *text, const char *command, const char *resource
 
 char *selfcheck_run(const char *resource, const char *node, bool is_background)
 {
-    static const char program[] = RHA_LIBEXEC_DIR "/redis-selfcheck";
-    const char *const argv[] = {program, resource, node,
+    const char *const argv[] = {SELFCHECK_PROGRAM, resource, node,
                                 is_background ? SELFCHECK_BACKGROUND_OPTION : nullptr, nullptr};
     cleanup_run struct run_result result = {};
 
     (void)run_program(argv, deadline_in(SELFCHECK_MS), &result);
-    return xasprintf(REPLY_HEADER "%s %s\n%.*s", resource, node, FACTS_MAX,
+    return xasprintf(REPLY_HEADER "%s %s\n%.*s", resource, node, SELFCHECK_OUTPUT_MAX,
                      result.output ? result.output : "");
 }
 

@@ -16,6 +16,9 @@
 #include "lib/corosync/nodes.h"
 #include <time.h>
 
+#define SELFCHECK_PROGRAM    (RHA_LIBEXEC_DIR "/redis-selfcheck")
+#define SELFCHECK_OUTPUT_MAX 7000 /* In bytes. A CPG message is limited to 8192. */
+
 #define SELFCHECK_MS 4000 /* The time limit for redis-selfcheck. */
 /* This leaves time for collecting the metrics within the five minutes that are promised. */
 #define SELFCHECK_INTERVAL_MS 210000

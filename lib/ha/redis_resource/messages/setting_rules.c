@@ -163,7 +163,8 @@ bool setting_is_harmful(const char *name, const struct running_config *replica,
 
 bool setting_is_printable(const char *name, const char *value)
 {
-    bool is_number = value[strspn(value, "-0123456789")] == '\0';
+    const char *unit = value + strspn(value, "-0123456789");
+    bool is_number = !*unit || (unit != value && matches(unit, "[kmgKMG]", "[kmgKMG][bB]"));
 
     /* The settings of a module have a dot in their names, and may contain anything. */
     if (matches(name, "*.*", "*pass*", "*auth", "*secret*", "*token*", "*seed*", "*-key"))
@@ -173,14 +174,4 @@ bool setting_is_printable(const char *name, const char *value)
     return matches(name, "maxmemory-*", "appendfsync", "save", "loglevel", "notify-keyspace-events",
                    "client-output-buffer-limit", "repl-diskless-load", "acl-pubsub-default",
                    "tls-auth-clients", "tls-protocols", "enable-*", "shutdown-on-*");
-}
-
-bool setting_may_be_advised(const char *name, const char *value)
-{
-    bool is_plain = *value && !value[strspn(value, "abcdefghijklmnopqrstuvwxyz0123456789-% ")];
-
-    return is_plain && matches(name, "maxmemory", "maxmemory-clients", "maxmemory-policy",
-                               "maxclients", "proto-max-bulk-len", "client-query-buffer-limit",
-                               "appendonly", "appendfsync", "no-appendfsync-on-rewrite", "save",
-                               "replica-ignore-maxmemory", "replica-read-only");
 }
