@@ -10,6 +10,7 @@
 #include "agents/cli/render/render.h"
 #include "config.h"
 #include "lib/base/file.h"
+#include "lib/ha/text/progress.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/pacemaker/xml.h"
 #include "lib/process/run.h"
@@ -206,6 +207,7 @@ static struct deadline stop_deadline(const struct maintenance_lock *lock)
 
 bool lock_stop_servers(struct maintenance_lock *lock, enum lock_scope scope, const char *node)
 {
+    struct progress progress = progress_start();
     struct deadline deadline;
 
     if (!lock_ban(lock, scope, node))
@@ -214,6 +216,7 @@ bool lock_stop_servers(struct maintenance_lock *lock, enum lock_scope scope, con
     while (is_banned_server_running(lock)) {
         if (!lock_keep_alive(lock) || !deadline_sleep(deadline, POLL_MS))
             return false;
+        progress_update(&progress, -1, -1);
     }
     return true;
 }
@@ -246,6 +249,7 @@ bool lock_wait_replicating(struct maintenance_lock *lock, const char *name)
 {
     struct deadline limit = deadline_in(SYNC_MS), deadline = deadline_in(IDLE_MS);
     struct report *report = &lock->report;
+    struct progress progress = progress_start();
 
     do {
         const struct report_node *node;
@@ -259,6 +263,8 @@ bool lock_wait_replicating(struct maintenance_lock *lock, const char *name)
             return true;
         if (is_making_progress(node))
             deadline = deadline_min(limit, deadline_in(IDLE_MS));
+        progress_update(&progress, node->progress.total ? (int64_t)node->progress.done : -1,
+                        (int64_t)node->progress.total);
     } while (lock_keep_alive(lock) && deadline_sleep(deadline, POLL_MS));
     return false;
 }
