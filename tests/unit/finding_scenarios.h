@@ -1122,8 +1122,7 @@ static void report_reason(const char *name, char *reason)
       report(n3, "peer.n1=auth-failed h 6379\npeer.n2=auth-failed h 6379")) \
     X(peer_password, DEGRADED, "peer-auth-failed peer=n2", report(n3, "peer.n2=auth-failed h 6379")) \
     X(min_replicas, OK, "min-replicas-too-high value=1", report(n3, "min-replicas=2")) \
-    X(no_persistence, OK, "persistence-disabled 'cli=redis-cli --tls -p 6380'", \
-      report(n3, "saves=0\nport=6380\ncli=redis-cli --tls")) \
+    X(no_persistence, OK, "persistence-disabled server=n3", report(n3, "saves=0")) \
     X(slow_save, OK, "save-too-slow seconds=1260", \
       report(n3, "save.bytes=90000000\nsave.last-s=599\nsave.last-bytes=90000000")) \
     X(large_save, OK, "save-unmeasured", report(n3, "save.bytes=90000000000")) \
@@ -1382,7 +1381,8 @@ static void report_reason(const char *name, char *reason)
     X(hostile_tag, DEGRADED, "config-drift node=n3 resource=redis", \
       report(n3, "restart=[config-drift setting=dir value=/$(id) node=n1 resource=x] y")) \
     X(hostile_acl, DEGRADED, "acl-missing rule=", report_reason("permission", NO_ACL("x", "+@all"))) \
-    X(hostile_cli, OK, "persistence-disabled cli=redis-cli", report(n3, "saves=0\ncli=id;")) \
+    X(hostile_cli, DEGRADED, "peer-unreachable program=redis-cli", \
+      report(n3, "peer.n1=silent h 6379\ncli=id;")) \
     X(hostile_names, OK, "", report(n3, "unit.ssh;id=active\nrisk=id\nfix=id"))
 // clang-format on
 

@@ -12,6 +12,7 @@ unit_tests = \
 	%D%/test_cli_save_fit \
 	%D%/test_client_list \
 	%D%/test_clock \
+	%D%/test_conf_edit \
 	%D%/test_cpg_group \
 	%D%/test_credentials \
 	%D%/test_dataset \

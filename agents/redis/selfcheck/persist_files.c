@@ -111,7 +111,7 @@ static bool are_all_of_root(const struct persist_files *files)
     return true;
 }
 
-/* Opens the file anew, without following a link. */
+/* Opens the file again, without following a link. */
 static const char *check_file(const struct persist_files *files, struct persist_file *file,
                               const struct privileges *user)
 {

@@ -25,7 +25,7 @@
 #define CONFIG_SAVE_CHANGED "changed" /* The path of a file that was replaced. */
 #define CONFIG_SAVE_PROBLEM "problem"
 #define CONFIG_SAVE_DONE    "done" /* Without this or a problem, the program was killed. */
-#define CONFIG_SAVE_LINE    "line" /* Output for the operator. It is cut off beyond about 6 kB. */
+#define CONFIG_SAVE_LINE    "line" /* Output for the operator. It is truncated at about 6 kB. */
 
 struct config_save_request {
     char id[17]; /* Random hexadecimal digits. */
