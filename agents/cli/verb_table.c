@@ -337,6 +337,12 @@ const struct verb verb_table[] = {
                  .help = "Delete an old backup of this cluster once N newer ones each have at "
                          "least half "
                          "its keys and half its size."},
+                {.name = "until",
+                 .value = "TIME",
+                 .help = "Write the dataset as it was before TIME, such as `2027-01-08 14:03:00`, "
+                         "`14:03` or `2027-01-08T13:03:00Z`. With the word `flush`, write it as it "
+                         "was before the last `FLUSHALL` or `FLUSHDB`. It is rebuilt from this "
+                         "node's append-only file, which reaches back to its last rewrite."},
                 RESOURCE_OPTION,
             },
         .exit_codes = {"The backup was written and verified.", "No backup was written or deleted."},
@@ -353,7 +359,9 @@ const struct verb verb_table[] = {
         .description =
             "Replaces the dataset on all nodes with FILE, and makes this node the primary. The "
             "command first loads FILE in a scratch server and asks for confirmation. If there is "
-            "not enough memory for the test load, it says that the file is not verified.\n"
+            "not enough memory for the test load, it says that the file is not verified. FILE is "
+            "an "
+            "RDB file, an append-only file, or the directory of one.\n"
             "It then pauses writes, saves the primary's dataset in the subdirectory "
             "`before-restore` of the data directory, and restarts all servers. It succeeds when "
             "the replicas have the restored dataset, and otherwise rolls back.\n"

@@ -9,11 +9,12 @@
 #include "lib/redis/aof.h"
 
 #include "lib/base/file.h"
-#include "lib/base/memory.h"
+#include "lib/base/str.h"
 #include <ctype.h>
 #include <hiredis/sds.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 
 /* With `aof-disable-auto-gc`, each rewrite adds two lines for good. */
 constexpr int MANIFEST_MAX = 16 * 1024 * 1024;
@@ -72,7 +73,6 @@ void aof_manifest_clear(struct aof_manifest *manifest)
 
 struct scanner {
     const char *at, *end;
-    bool is_in_transaction;
 };
 
 static bool skip_text(struct scanner *scanner, const char *text)
@@ -100,7 +100,7 @@ static bool skip_count(struct scanner *scanner, const char *prefix, uint64_t *co
     return skip_text(scanner, "\r\n") && *count <= (uint64_t)(scanner->end - scanner->at);
 }
 
-static bool skip_command(struct scanner *scanner)
+static bool skip_command(struct scanner *scanner, struct aof_entry *entry)
 {
     uint64_t arguments, length;
 
@@ -109,6 +109,8 @@ static bool skip_command(struct scanner *scanner)
     while (arguments--) {
         if (!skip_count(scanner, "$", &length))
             return false;
+        if (!entry->name)
+            *entry = (struct aof_entry){.name = scanner->at, .name_length = length};
         scanner->at += length;
         if (!skip_text(scanner, "\r\n"))
             return false;
@@ -116,29 +118,47 @@ static bool skip_command(struct scanner *scanner)
     return true;
 }
 
-static bool skip_entry(struct scanner *scanner)
+static bool skip_annotation(struct scanner *scanner, struct aof_entry *entry)
 {
-    if (skip_text(scanner, "#")) {
-        while (scanner->at < scanner->end && isprint((unsigned char)*scanner->at))
-            scanner->at++;
-        return skip_text(scanner, "\r\n");
-    }
-    if (skip_text(scanner, "*1\r\n$5\r\nMULTI\r\n"))
-        scanner->is_in_transaction = true;
-    else if (skip_text(scanner, "*1\r\n$4\r\nEXEC\r\n"))
-        scanner->is_in_transaction = false;
-    else
-        return skip_command(scanner);
+    const char *time = skip_text(scanner, "TS:") ? scanner->at : nullptr;
+
+    while (scanner->at < scanner->end && isprint((unsigned char)*scanner->at))
+        scanner->at++;
+    if (!skip_text(scanner, "\r\n"))
+        return false;
+    entry->time_s = MAX(parse_leading(time, UINT32_MAX), 0);
     return true;
+}
+
+size_t aof_read_entry(const char *bytes, size_t length, struct aof_entry *entry)
+{
+    struct scanner scanner = {.at = bytes, .end = bytes + length};
+    bool is_complete;
+
+    *entry = (struct aof_entry){};
+    is_complete =
+        skip_text(&scanner, "#") ? skip_annotation(&scanner, entry) : skip_command(&scanner, entry);
+    return is_complete ? (size_t)(scanner.at - bytes) : 0;
+}
+
+bool aof_entry_is(const struct aof_entry *entry, const char *command)
+{
+    return entry->name_length == strlen(command) &&
+           strncasecmp(entry->name, command, entry->name_length) == 0;
 }
 
 size_t aof_complete_length(const char *bytes, size_t length)
 {
-    struct scanner scanner = {.at = bytes, .end = bytes + length};
-    size_t complete = 0;
+    bool is_in_transaction = false;
+    size_t complete = 0, offset = 0;
+    struct aof_entry entry;
 
-    while (skip_entry(&scanner))
-        if (!scanner.is_in_transaction)
-            complete = (size_t)(scanner.at - bytes);
+    for (size_t size; (size = aof_read_entry(bytes + offset, length - offset, &entry));) {
+        offset += size;
+        if (aof_entry_is(&entry, "MULTI") || aof_entry_is(&entry, "EXEC"))
+            is_in_transaction = aof_entry_is(&entry, "MULTI");
+        if (!is_in_transaction)
+            complete = offset;
+    }
     return complete;
 }

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 lib_librha_a_SOURCES += \
 	%D%/aof.c %D%/aof.h \
+	%D%/aof_cut.c %D%/aof_cut.h \
 	%D%/async.c %D%/async.h \
 	%D%/client.c %D%/client.h \
 	%D%/client_list.c %D%/client_list.h \

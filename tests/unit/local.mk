@@ -3,6 +3,7 @@
 # test case. To run one program: make check TESTS=tests/unit/test_param
 unit_tests = \
 	%D%/test_addresses \
+	%D%/test_aof_cut \
 	%D%/test_attr \
 	%D%/test_cli_findings \
 	%D%/test_cli_pacemaker \

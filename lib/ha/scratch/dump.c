@@ -8,7 +8,6 @@
 #include "lib/ha/redis_resource/settings/loader.h"
 #include "lib/ha/resource/helper.h"
 #include "lib/ha/resource/product.h"
-#include "lib/ha/text/progress.h"
 #include "lib/process/run.h"
 #include "lib/redis/snapshot.h"
 #include <errno.h>
@@ -22,6 +21,7 @@
 constexpr int REPLY_MS = 3000;
 constexpr int VERIFY_MS = 60 * 60 * 1000;
 constexpr int DOWNLOAD_MS = 24 * 60 * 60 * 1000;
+#define COPY_CHUNK (16 * MB)
 /* A temporary copy must leave this many bytes free for the state files and the CIB. */
 #define DISK_RESERVE (INT64_C(64) << 20)
 
@@ -130,6 +130,35 @@ const char *dump_download(const struct dump *dump, const struct report_node *nod
     return rc ? text_format("the transfer from %s failed: %s", node->name, problem) : nullptr;
 }
 
+/* Returns 0 or -errno, which is -ECANCELED after an interruption. */
+static int copy_bytes(const struct dump *dump, const struct dump_copy *copy)
+{
+    off_t copied = 0;
+
+    while (copied < copy->size) {
+        size_t chunk = (size_t)MIN(copy->size - copied, COPY_CHUNK);
+        ssize_t count = sendfile(copy->to, copy->from, &copied, chunk);
+
+        if (count <= 0)
+            return count < 0 ? -errno : -ENODATA;
+        if (!dump->should_continue(dump->data))
+            return -ECANCELED;
+        progress_update(copy->progress, copy->done + copied, copy->total);
+    }
+    return 0;
+}
+
+const char *dump_copy(const struct dump *dump, const struct dump_copy *copy)
+{
+    int rc = copy_bytes(dump, copy);
+
+    if (rc == -ECANCELED)
+        return DUMP_INTERRUPTED;
+    if (rc == -ENODATA)
+        return "the file has shrunk while it was being copied";
+    return rc ? text_format("the file cannot be copied: %s", strerror(-rc)) : nullptr;
+}
+
 /* Returns the program that verifies RDB files, or the name of the one that is missing. */
 static const char *find_checker(const struct dump *dump)
 {
@@ -191,22 +220,14 @@ static int copy_world_readable(const struct dump *dump, int from, int copy, int6
     struct progress progress = progress_begin("Copying the file to the local disk to verify it");
     struct statvfs disk;
     int64_t needed = 2 * size + DISK_RESERVE; /* Redis may have to save on the same disk. */
-    off_t copied = 0;
 
     if (fchmod(copy, 0644) < 0 || fstatvfs(copy, &disk) < 0)
         return -errno;
     if (disk.f_blocks && (int64_t)(disk.f_bavail * disk.f_frsize) < needed)
         return -ENOSPC;
-    while (copied < size) {
-        ssize_t count = sendfile(copy, from, &copied, DUMP_COPY_CHUNK);
-
-        if (count <= 0)
-            return count < 0 ? -errno : -EIO;
-        if (!dump->should_continue(dump->data))
-            return -ECANCELED;
-        progress_update(&progress, copied, size);
-    }
-    return 0;
+    return copy_bytes(
+        dump, &(struct dump_copy){
+                  .from = from, .to = copy, .size = size, .progress = &progress, .total = size});
 }
 
 /*

@@ -12,10 +12,10 @@
 #include "lib/ha/redis_resource/settings/server.h"
 #include "lib/ha/scratch/rdb_file.h"
 #include "lib/ha/text/format.h"
+#include "lib/ha/text/progress.h"
 #include "lib/redis/info.h"
 
-#define DUMP_OPEN_MS    10000 /* The time limit for connecting to a server. */
-#define DUMP_COPY_CHUNK (16 * MB)
+#define DUMP_OPEN_MS 10000 /* The time limit for connecting to a server. */
 
 struct dump {
     struct ocf_context context;
@@ -52,6 +52,16 @@ struct redis_endpoint dump_endpoint(const struct dump *dump, const struct report
  */
 const char *dump_download(const struct dump *dump, const struct report_node *node, int fd,
                           bool *write_failed);
+
+struct dump_copy {
+    int from, to; /* The first is read from its start, and the second written at its position. */
+    int64_t size;
+    struct progress *progress;
+    int64_t done, total; /* The bytes of the step before this file, and all of them. */
+};
+
+/* Copies a file, which must have that size at least. It does not sync the copy. */
+const char *dump_copy(const struct dump *dump, const struct dump_copy *copy);
 
 /*
  * Runs redis-check-rdb on the whole file, as Redis's user. If that user may not read it, the

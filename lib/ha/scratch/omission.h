@@ -8,9 +8,10 @@
 #include "lib/ha/scratch/dump.h"
 
 /*
- * Returns why loading a file would or might omit data, or NULL. The text need not be freed. `fd` is
- * the file or a copy, which `summary` describes, and `path` is the absolute path of the original.
+ * These return why loading a file that no manifest lists would or might omit data, or NULL. The
+ * text need not be freed. `fd` is the file or a copy, which `summary` describes.
  */
-const char *omission_find(int fd, const char *path, const struct rdb_summary *summary);
+const char *omission_find_in_name(const char *path);
+const char *omission_find(int fd, const struct rdb_summary *summary);
 
 #endif

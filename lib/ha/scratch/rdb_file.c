@@ -25,6 +25,26 @@ bool rdb_file_begins_at(int fd, int64_t offset)
     return str_matches(header, "^(REDIS|VALKEY)[0-9]");
 }
 
+const char *rdb_file_packer(int fd)
+{
+    static const struct {
+        const char *program, *signature;
+        off_t offset;
+    } formats[] = {{"gzip", "\x1f\x8b", 0},        {"bzip2", "BZh", 0},
+                   {"xz", "\3757zXZ", 0},          {"zstd", "\x28\xb5\x2f\xfd", 0},
+                   {"lz4", "\x04\x22\x4d\x18", 0}, {"zip", "PK\3\4", 0},
+                   {"tar", "ustar", 257}};
+
+    for (size_t i = 0; i < ARRAY_SIZE(formats); i++) {
+        char header[HEADER_SIZE + 1] = "";
+
+        if (pread(fd, header, HEADER_SIZE, formats[i].offset) > 0 &&
+            str_starts(header, formats[i].signature))
+            return formats[i].program;
+    }
+    return nullptr;
+}
+
 /*
  * The checker prints how far it has read, for the last time at the end of the RDB data. Returns the
  * text that follows that offset, or NULL for another line.

@@ -23,6 +23,10 @@ struct rdb_summary {
 /* Returns true if an RDB file of any server, compressed or not, begins at this offset of `fd`. */
 bool rdb_file_begins_at(int fd, int64_t offset);
 
+/* Returns the name of the program that has compressed or archived the file, such as "gzip", or
+ * NULL. */
+const char *rdb_file_packer(int fd);
+
 /*
  * Fills in all but `size` from the output of a checker that has accepted the file. `output` is
  * modified. Returns false if it lacks the number of keys or the end of the data.

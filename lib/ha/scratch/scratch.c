@@ -7,16 +7,19 @@
 #include "lib/ha/redis_resource/running/acl_check.h"
 #include "lib/ha/redis_resource/running/log_parser.h"
 #include "lib/ha/redis_resource/running/probe.h"
+#include "lib/ha/redis_resource/settings/aof_settings.h"
 #include "lib/ha/redis_resource/settings/confinement.h"
-#include "lib/ha/text/progress.h"
 #include "lib/process/memory.h"
 #include "lib/process/run.h"
 #include "lib/redis/tls.h"
 #include <errno.h>
+#include <fcntl.h>
 #include <ftw.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -24,7 +27,6 @@ constexpr int LOAD_MS = 60 * 60 * 1000;
 constexpr int START_MS = 1500;
 constexpr int COMMANDS_MS = 500;
 constexpr int ATTEMPTS = 3;
-#define SCRATCH_AOF "sample.aof"
 /* This many bytes of memory remain for the real server and the rest of the node. */
 #define RESERVE (INT64_C(128) << 20)
 
@@ -37,11 +39,18 @@ struct scratch {
     bool tests_config; /* The server has no data. The question is whether the agent could use it. */
     bool replays_sample;           /* Such a server loads SCRATCH_AOF. */
     struct scratch_config *config; /* Otherwise this gets its users and settings. */
+    bool converts, has_data;       /* See scratch_convert(). */
+    bool is_saving;
 };
 
 static struct scratch_result not_verified(const char *reason)
 {
     return (struct scratch_result){.outcome = SCRATCH_NOT_VERIFIED, .reason = reason};
+}
+
+static struct scratch_result failed(const char *reason)
+{
+    return (struct scratch_result){.outcome = SCRATCH_FAILED, .reason = reason};
 }
 
 /* Returns NULL if the dataset fits in memory with a margin of a quarter, and otherwise why not. */
@@ -111,6 +120,16 @@ static void add_tls_options(const struct redis_server *server, const char *direc
         strlist_add_pair(argv, "--tls-ca-cert-dir", directory);
 }
 
+/* The server must load all of the AOF or fail, and no rewrite may keep it from saving. */
+static void add_conversion_options(const struct redis_server *server, struct strlist *argv)
+{
+    strlist_add_pair(argv, "--auto-aof-rewrite-percentage", "0");
+    for_each_aof_setting (setting) {
+        if (setting->treatment == AOF_STRICT_LOAD && aof_setting_conflict(setting, server->conf))
+            strlist_add_pair(argv, text_format("--%s", setting->name), setting->value);
+    }
+}
+
 /* Options on the command line override redis.conf. */
 static void build_command(const struct scratch *scratch, const char *directory,
                           struct strlist *argv)
@@ -129,7 +148,10 @@ static void build_command(const struct scratch *scratch, const char *directory,
         strlist_append(argv, "--replicaof", REDIS_DETACHED_HOST, REDIS_DETACHED_PORT, nullptr);
     else
         strlist_append(argv, "--replicaof", "no", "one", nullptr);
-    strlist_add_pair(argv, "--appendonly", scratch->replays_sample ? "yes" : "no");
+    strlist_add_pair(argv, "--appendonly",
+                     scratch->replays_sample || scratch->converts ? "yes" : "no");
+    if (scratch->converts)
+        add_conversion_options(server, argv);
     strlist_append(argv, "--appendfilename", SCRATCH_AOF, "--pidfile", "", nullptr);
     strlist_append(argv, "--daemonize", "no", "--supervised", "no", nullptr);
     strlist_append(argv, "--logfile", "", "--syslog-enabled", "no", nullptr);
@@ -188,7 +210,52 @@ static struct scratch_result credentials_rejected(const struct redis_server *ser
     if (!server->auth_file)
         reason = "the server would reject the agent, because `requirepass` is not a password of "
                  "the default user; correct redis.conf, or set auth_file";
-    return (struct scratch_result){.outcome = SCRATCH_FAILED, .reason = reason};
+    return failed(reason);
+}
+
+static struct scratch_result loaded(const struct redis_info *info)
+{
+    return (struct scratch_result){.outcome = SCRATCH_LOADED,
+                                   .keys = info->keys,
+                                   .load_errors = info->unexpected_errors,
+                                   .memory = info->memory_used - info->memory_not_counted};
+}
+
+/* Takes the next step with a server that has loaded an AOF. Returns false once there is a result.
+ */
+static bool continue_conversion(struct scratch *scratch, const struct redis_info *info)
+{
+    const char *problem;
+
+    if (scratch->is_saving && info->rdb_saving)
+        return true;
+    if (scratch->is_saving) {
+        scratch->result = str_eq(info->rdb_save_status, "ok")
+                              ? loaded(info)
+                              : not_verified("the scratch server could not save the dataset");
+    } else if (info->unexpected_errors > 0) {
+        scratch->result = failed(text_format("it has rejected %s commands of the append-only file",
+                                             format_number((uint64_t)info->unexpected_errors)));
+    } else if (scratch->has_data && !info->aof_size) {
+        scratch->result = failed("it has ignored the append-only file, which needs Redis 7");
+    } else if (dump_command(&scratch->endpoint, (const char *const[]){"BGSAVE", nullptr}, nullptr,
+                            &problem)) {
+        scratch->result = not_verified(text_format("the scratch server cannot save: %s", problem));
+    } else {
+        scratch->is_saving = true;
+        scratch->progress = progress_begin("Saving the dataset");
+        return true;
+    }
+    return false;
+}
+
+static bool keep_waiting(struct scratch *scratch, const struct redis_info *info)
+{
+    bool is_known = info->loading && info->loading_bytes > 0;
+
+    progress_update(&scratch->progress, is_known ? info->loaded_bytes : -1,
+                    is_known ? info->loading_bytes : -1);
+    return scratch->dump->should_continue(scratch->dump->data);
 }
 
 /* Checks whether the server has finished loading. Returns false to have it killed. */
@@ -202,21 +269,17 @@ static bool poll_server(void *data)
         scratch->result = test_commands(scratch);
     } else if (scratch->tests_config && rc == -EACCES) {
         scratch->result = credentials_rejected(&scratch->dump->server);
+    } else if (!rc && !info.loading && scratch->converts) {
+        if (continue_conversion(scratch, &info))
+            return keep_waiting(scratch, &info);
     } else if (!rc && !info.loading) {
-        scratch->result =
-            (struct scratch_result){.outcome = SCRATCH_LOADED,
-                                    .keys = info.keys,
-                                    .load_errors = info.unexpected_errors,
-                                    .memory = info.memory_used - info.memory_not_counted};
+        scratch->result = loaded(&info);
     } else if (rc == -EACCES || rc == -EREMOTEIO) {
         scratch->result = not_verified("the scratch server rejects the resource's credentials");
     } else if (memory_available() < RESERVE / 2) {
         scratch->result = not_verified("memory ran low while the scratch server was loading it");
     } else {
-        if (scratch->tests_config)
-            return true;
-        progress_update(&scratch->progress, -1, -1);
-        return scratch->dump->should_continue(scratch->dump->data);
+        return scratch->tests_config || keep_waiting(scratch, &info);
     }
     scratch->is_decided = true;
     return false;
@@ -247,7 +310,6 @@ static struct scratch_result run_server(struct scratch *scratch, const char *dir
                                         .sandbox = &sandbox};
     cleanup_strlist struct strlist argv = {};
     cleanup_run struct run_result run = {};
-    struct scratch_result failure = {.outcome = SCRATCH_FAILED};
     int rc = redis_sandbox_open_scratch(server, directory, &sandbox);
 
     if (rc)
@@ -267,8 +329,7 @@ static struct scratch_result run_server(struct scratch *scratch, const char *dir
         return not_verified("the scratch server was killed, possibly for lack of memory");
     if (scratch->tests_config && rc)
         return not_verified(text_format("the scratch server did not start: %s", strerror(-rc)));
-    failure.reason = rc ? strerror(-rc) : explain_exit(server, &run);
-    return failure;
+    return failed(rc ? strerror(-rc) : explain_exit(server, &run));
 }
 
 static struct scratch_result run_in(struct scratch *scratch, const char *directory)
@@ -293,6 +354,48 @@ struct scratch_result scratch_load(const struct dump *dump, const char *director
     if (obstacle)
         return not_verified(obstacle);
     return run_in(&(struct scratch){.dump = dump}, directory);
+}
+
+/* The commands may add any amount of data, so only the polls can notice that memory runs low. */
+struct scratch_result scratch_convert(const struct dump *dump, const char *directory,
+                                      const struct rdb_summary *base, bool has_data)
+{
+    const char *obstacle = check_memory(base);
+
+    if (obstacle)
+        return not_verified(obstacle);
+    return run_in(&(struct scratch){.dump = dump, .converts = true, .has_data = has_data},
+                  directory);
+}
+
+int scratch_open_result(const struct dump *dump, const char *directory)
+{
+    cleanup_privileges struct privileges before = privileges_assume(&dump->server.privileges);
+    int fd = open(text_format("%s/" SCRATCH_RDB, directory),
+                  O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY);
+
+    return fd < 0 ? -errno : fd;
+}
+
+/* The free space is checked first, because a full disk would disturb the running server. */
+const char *scratch_make_directory(const struct dump *dump, const char *purpose, int64_t size,
+                                   const char **path)
+{
+    const char *data = redis_conf_data_dir(dump->server.conf);
+    cleanup_privileges struct privileges before = privileges_assume(&dump->server.privileges);
+    struct statvfs disk;
+    int64_t free_bytes;
+
+    *path = text_format("%s/%s-%s.tmp", data, purpose, dump->context.instance);
+    /* A command that was killed leaves it behind. */
+    scratch_remove_directory(&dump->server, *path);
+    if (statvfs(data, &disk) < 0)
+        return text_format("%s: %s", data, strerror(errno));
+    free_bytes = (int64_t)(disk.f_bavail * disk.f_frsize);
+    if (disk.f_blocks && free_bytes < size)
+        return text_format("not enough disk space in %s: the file needs %s, and %s is free", data,
+                           format_bytes(size), format_bytes(free_bytes));
+    return mkdir(*path, 0700) < 0 ? text_format("%s: %s", *path, strerror(errno)) : nullptr;
 }
 
 static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *position)

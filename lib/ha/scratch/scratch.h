@@ -10,6 +10,7 @@
 #include "lib/ha/scratch/dump.h"
 
 #define SCRATCH_RDB    "dump.rdb"
+#define SCRATCH_AOF    "scratch.aof"
 #define SCRATCH_SOCKET "socket"
 
 enum scratch_outcome {
@@ -29,6 +30,16 @@ struct scratch_result {
 /* `directory` belongs to Redis's user and contains only SCRATCH_RDB, which `summary` describes. */
 struct scratch_result scratch_load(const struct dump *dump, const char *directory,
                                    const struct rdb_summary *summary);
+
+/*
+ * `directory` has SCRATCH_AOF instead, whose first snapshot `base` describes. The server loads
+ * that, and saves it as SCRATCH_RDB. `has_data` is false if the AOF is empty.
+ */
+struct scratch_result scratch_convert(const struct dump *dump, const char *directory,
+                                      const struct rdb_summary *base, bool has_data);
+
+/* Opens that file as Redis's user, for reading. Returns a descriptor or -errno. */
+[[nodiscard]] int scratch_open_result(const struct dump *dump, const char *directory);
 
 /* What Redis has made of its files. A list is empty if the scratch server did not show it. */
 struct scratch_config {
@@ -57,6 +68,12 @@ struct scratch_result scratch_try_config(const struct dump *dump, struct scratch
  */
 struct scratch_result scratch_test_replay(const struct dump *dump);
 
+/*
+ * Creates an empty directory for `purpose` in the data directory, and sets *path even on failure.
+ * Returns NULL, or the problem, such as that fewer than `size` bytes are free. Neither is freed.
+ */
+const char *scratch_make_directory(const struct dump *dump, const char *purpose, int64_t size,
+                                   const char **path);
 /* Removes a directory as Redis's user, with any files that a module has created there. */
 void scratch_remove_directory(const struct redis_server *server, const char *directory);
 

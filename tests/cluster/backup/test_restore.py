@@ -205,10 +205,11 @@ def test_keys_beyond_the_databases_of_any_node_are_refused(backup_cluster, littl
 
 BASE, INCREMENT = "appendonlydir/appendonly.aof.2.base.rdb", "appendonlydir/appendonly.aof.2.incr.aof"
 PARTS = {
-    "AOF of Redis 6": (f"cat {BASE} {INCREMENT} >file", "it is an append-only file"),
-    "base in place": (f"ln -s {BASE} file", f"lacks the writes in {BACKUPS}/{INCREMENT}"),
+    "torn AOF": (f"cat {BASE} {INCREMENT} | head -c -3 >file", "are not complete commands"),
+    "increment alone": (f"cp {INCREMENT} .; ln -s *.incr.aof file", "without its manifest"),
+    "compressed": ("gzip <dump.rdb >file", "packed with gzip"),
     "base under another name": (f"cp {BASE} file", "without its manifest"),
-    "base without its increment": (f"ln -s {BASE} file; rm {INCREMENT}", "whose next part cannot be examined"),
+    "base without its increment": (f"ln -s {BASE} file; rm {INCREMENT}", f"{INCREMENT}: No such file"),
     "two files": ("cat dump.rdb dump.rdb >file", "several RDB files"),
     "trailing byte": ("cp dump.rdb file; echo >>file", "the rest would be ignored"),
     "truncated": ("head -c -1 dump.rdb >file", "truncated"),
@@ -234,6 +235,21 @@ def test_a_part_of_a_dataset_is_refused(backup_cluster, part):
     command, cause = PARTS[part]
     backup_cluster.node("n1").run(f"cd {BACKUPS}; {command}")
     assert_refused(backup_cluster, f"{BACKUPS}/file", cause)
+
+
+WHOLE = {
+    "directory": "ln -s appendonlydir file",
+    "base in place": f"ln -s {BASE} file",
+    "AOF of Redis 6": f"cat {BASE} {INCREMENT} >file",
+}
+
+
+@pytest.mark.parametrize("form", WHOLE)
+def test_an_aof_is_restored_whole(backup_cluster, form):
+    make_aof(backup_cluster)
+    backup_cluster.node("n1").run(f"cd {BACKUPS}; {WHOLE[form]}")
+    assert backup_cluster.command("n1", "restore", f"{BACKUPS}/file").returncode == 0
+    assert backup_cluster.states() == ["good"] * 3
 
 
 def test_the_servers_checker_judges_a_file_that_valkey_has_compressed(backup_cluster):

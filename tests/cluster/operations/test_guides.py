@@ -176,13 +176,9 @@ def test_flushall_recovery_from_the_append_only_file(tutorial):
     tutorial.redis(None, "FLUSHALL")
     tutorial.write("later", 1)
 
-    create, enter, copy, find, truncate, start, count, save, restore = commands(
-        FLUSHALL, "Recover from the append-only file"
-    )
-    file, offset, _ = run(tutorial, create, enter, copy, find).splitlines()[-1].split(":")
-    run(tutorial, enter, truncate.replace("OFFSET", offset).replace("FILE", file), start)
-    tutorial.wait(lambda: run(tutorial, enter, count), 60, "the temporary server has loaded the file")
-    run(tutorial, enter, save, confirmed(restore))
+    back_up, restore = commands(FLUSHALL, "Undo a flush")
+    file = re.search(rf"^{BACKUPS}/(.*)", run(tutorial, back_up), re.M)[1]
+    run(tutorial, confirmed(restore.replace("FILE", file)))
 
     tutorial.wait_healthy()
     assert [tutorial.count(name, "logged") for name in tutorial.names] == [KEYS] * 3

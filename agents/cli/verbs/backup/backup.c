@@ -6,6 +6,7 @@
 #include "agents/cli/verbs/safeguards/maintenance_lock.h"
 
 #include "agents/cli/verbs/backup/backup_dir.h"
+#include "agents/cli/verbs/backup/backup_until.h"
 #include "agents/cli/verbs/backup/dump_cluster.h"
 #include "lib/base/fd.h"
 #include "lib/ha/redis_resource/settings/loader.h"
@@ -21,7 +22,8 @@ constexpr int KEEP_MAX = 100000;
 
 struct backup {
     const char *path;
-    int64_t keep; /* The value of --keep, or 0 to delete nothing. */
+    int64_t keep;        /* The value of --keep, or 0 to delete nothing. */
+    struct aof_cut *cut; /* NULL without --until. */
     const struct facts *facts;
     struct dump dump;
     struct backup_dir dir;
@@ -86,6 +88,19 @@ static const char *copy_dataset(struct backup *backup)
     return copy_from(backup, primary, &is_final);
 }
 
+/* The file is named after the moment that it shows, and not after the time of the conversion. */
+static const char *rebuild_dataset(struct backup *backup)
+{
+    const struct aof_cut *cut = backup->cut;
+    const char *problem = until_write(&backup->dump, backup->facts, backup->cut, backup->dir.file);
+
+    if (!problem)
+        problem = dump_verify(&backup->dump, backup->dir.file, &backup->summary);
+    if (cut->until_s || cut->position.time_s)
+        backup->summary.saved_s = cut->until_s ? cut->until_s : cut->position.time_s;
+    return problem;
+}
+
 static void print_backup(const struct backup *backup)
 {
     const struct rdb_summary *summary = &backup->summary;
@@ -138,7 +153,7 @@ static int write_backup(struct backup *backup)
     int rc;
 
     if (!problem)
-        problem = copy_dataset(backup);
+        problem = backup->cut ? rebuild_dataset(backup) : copy_dataset(backup);
     if (problem)
         return cli_refuse("%s. No backup was written or deleted.", problem);
     if (!backup->summary.saved_s)
@@ -148,6 +163,11 @@ static int write_backup(struct backup *backup)
         return cli_refuse("%s/%s: %s. No backup was deleted.", backup->path, backup->dir.name,
                           strerror(-rc));
     print_backup(backup);
+    /* It must not count as a recent backup. */
+    if (backup->cut) {
+        until_describe(backup->cut);
+        return CLI_DONE;
+    }
     problem = record_backup(backup);
     if (problem)
         fprintf(stderr, "Warning: the time of this backup could not be recorded in the CIB: %s.\n",
@@ -166,7 +186,7 @@ static int run_backup(struct backup *backup)
     if (lock < 0 || flock(lock, LOCK_EX | LOCK_NB) < 0)
         return errno == EWOULDBLOCK ? cli_refuse("another backup is running on this node.")
                                     : cli_refuse("%s: %s", state_dir, strerror(errno));
-    if (!facts_primary(backup->facts) && !find_replica(backup->facts))
+    if (!backup->cut && !facts_primary(backup->facts) && !find_replica(backup->facts))
         return cli_refuse("there is no primary and no connected replica. See redis-ha status.");
     catch_interrupts();
     rc = write_backup(backup);
@@ -177,10 +197,14 @@ static int run_backup(struct backup *backup)
 int cli_backup(const struct cli_args *args)
 {
     const char *keep = strlist_lookup(&args->options, "keep");
+    const char *until = strlist_lookup(&args->options, "until");
+    struct aof_cut cut = {};
+    const char *problem = until ? until_parse(until, &cut) : nullptr;
     cleanup_gathered struct gathered gathered = {};
     struct maintenance_lock unused_lock = {}; /* It is never acquired, and only reports signals. */
     struct backup backup = {
         .path = args->operand,
+        .cut = until ? &cut : nullptr,
         .dump = {.should_continue = lock_keep_alive_callback, .data = &unused_lock}};
     int rc;
 
@@ -190,6 +214,10 @@ int cli_backup(const struct cli_args *args)
         return cli_refuse("run this command as root.");
     if (keep && parse_int64(keep, 1, KEEP_MAX, &backup.keep) < 0)
         return cli_refuse("--keep %s: expected the number of backups to keep.", keep);
+    if (problem)
+        return cli_refuse("--until %s: %s.", shell_quoted(until), problem);
+    if (until && keep)
+        return cli_refuse("--until deletes no backup, so it cannot be combined with --keep.");
     gather(args->resource, GATHER_WATCH_MS, CLI_PACEMAKER_MS, &gathered);
     backup.facts = gathered.facts[0];
     rc = dump_open_gathered(&backup.dump, &gathered);

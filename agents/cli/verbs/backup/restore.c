@@ -258,7 +258,8 @@ static int prove_file_loads(struct restore *run)
     }
     if (problem)
         return refuse_unchanged("%s cannot be restored: %s", run->source, problem);
-    run->scratch = scratch_load(&run->dump, run->staging_dir, &run->backup.summary);
+    if (!run->is_converted)
+        run->scratch = scratch_load(&run->dump, run->staging_dir, &run->backup.summary);
     if (!lock_keep_alive(&run->lock))
         return refuse_unchanged(DUMP_INTERRUPTED);
     if (run->scratch.outcome == SCRATCH_FAILED)
@@ -275,7 +276,7 @@ static void describe_backup(const struct restore *run)
     const struct rdb_summary *summary = &run->backup.summary;
     const struct scratch_result *scratch = &run->scratch;
 
-    printf("Backup:   %s as of %s\n", format_keys((uint64_t)summary->keys),
+    printf("Backup:   %s, saved at %s\n", format_keys((uint64_t)summary->keys),
            summary->saved_s ? format_utc((uint64_t)summary->saved_s) : "an unknown time");
     if (scratch->outcome != SCRATCH_LOADED) {
         printf("Warning:  It is not verified that Redis can load the file: %s.\n", scratch->reason);

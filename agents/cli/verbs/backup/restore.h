@@ -27,6 +27,7 @@ struct restore {
     const struct facts_node *primary; /* The primary at that time; NULL if there was none. */
     struct strlist replicas;          /* The other nodes that must receive the dataset. */
     struct scratch_result scratch;
+    bool is_converted;       /* `source` is an AOF, so `scratch` is the result of its conversion. */
     struct dataset backup;   /* The private copy of `source`. */
     struct dataset previous; /* The backup of the primary; its path is NULL if there is none. */
     const char *staging_dir; /* It holds the private copy and is removed at the end. */
@@ -49,7 +50,7 @@ void restore_report_memory(const struct restore *run);
 
 /* ---- restore_files.c ---- */
 
-/* Copies the source into the staging directory, and verifies that it is a whole dataset. */
+/* Leaves the source's whole dataset in the staging directory, as a verified RDB file. */
 const char *restore_stage_backup(struct restore *run);
 /* Creates the directory for the previous dataset. */
 const char *restore_make_kept_dir(struct restore *run);

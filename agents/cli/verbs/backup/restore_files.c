@@ -9,14 +9,12 @@
 #include "lib/base/untrusted.h"
 #include "lib/ha/redis_resource/data/data_settings.h"
 #include "lib/ha/redis_resource/data/set_aside.h"
+#include "lib/ha/scratch/aof_copy.h"
 #include "lib/ha/scratch/omission.h"
-#include "lib/ha/text/progress.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
-#include <sys/sendfile.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 
 #define PREVIOUS_RDB "previous-primary.rdb"
 #define UNFINISHED   PREVIOUS_RDB ".part"
@@ -62,84 +60,119 @@ static const char *verify_dataset(const struct restore *run, int fd, struct data
 
 /* ---- The operator's file ---- */
 
-/*
- * Creates the staging directory. The free space is checked first, because a full disk would disturb
- * the running server.
- */
 static const char *make_staging_dir(struct restore *run, int64_t size)
 {
-    const char *data = redis_conf_data_dir(run->dump.server.conf);
-    cleanup_privileges struct privileges before = privileges_assume(&run->dump.server.privileges);
-    struct statvfs disk;
-    int64_t free_bytes;
+    const char *problem = scratch_make_directory(&run->dump, "restore", size, &run->staging_dir);
 
-    run->staging_dir = text_format("%s/restore-%s.tmp", data, run->dump.context.instance);
-    /* A restore that was killed leaves it behind. */
-    scratch_remove_directory(&run->dump.server, run->staging_dir);
-    if (statvfs(data, &disk) < 0)
-        return describe_error(data, errno);
-    free_bytes = (int64_t)(disk.f_bavail * disk.f_frsize);
-    if (disk.f_blocks && free_bytes < size)
-        return text_format("not enough disk space in %s: the file needs %s, and %s is free", data,
-                           format_bytes(size), format_bytes(free_bytes));
-    return mkdir(run->staging_dir, 0700) < 0 ? describe_error(run->staging_dir, errno) : nullptr;
+    run->backup.path = text_format("%s/" SCRATCH_RDB, run->staging_dir);
+    return problem;
 }
 
-static const char *copy_file(struct restore *run, int from, int to, int64_t size)
+static const char *verify_converted(struct restore *run)
 {
-    struct progress progress = progress_begin(text_format("Copying %s", run->source));
-    int64_t copied = 0;
+    cleanup_close int fd = scratch_open_result(&run->dump, run->staging_dir);
 
-    while (copied < size) {
-        ssize_t count = sendfile(to, from, nullptr, DUMP_COPY_CHUNK);
-
-        if (!lock_keep_alive(&run->lock))
-            return DUMP_INTERRUPTED;
-        if (count < 0)
-            return text_format("it cannot be copied to %s",
-                               describe_error(run->staging_dir, errno));
-        if (!count)
-            break;
-        copied += count;
-        progress_update(&progress, copied, size);
-    }
-    return fsync(to) < 0 ? describe_error(run->backup.path, errno) : nullptr;
+    if (fd < 0)
+        return describe_error(run->backup.path, -fd);
+    return verify_dataset(run, fd, &run->backup);
 }
 
-/* `original` is the operator's file, whose directory may have other parts of the dataset. */
-static const char *find_omission(const struct restore *run, int original, int copy)
+/* `path` is that of a manifest, or of the single file of Redis 6. */
+static const char *stage_aof(struct restore *run, const char *path)
 {
-    char path[PATH_MAX] = "";
+    cleanup_aof_copy struct aof_copy copy = {};
+    struct aof_cut whole = {};
+    const char *problem = aof_copy_open(&copy, path, nullptr);
 
-    if (readlink(text_format("/proc/self/fd/%d", original), path, sizeof(path) - 1) < 0)
-        return text_format("its directory cannot be determined: %s", strerror(errno));
-    return omission_find(copy, path, &run->backup.summary);
+    if (!problem)
+        problem = make_staging_dir(run, aof_copy_space(&copy));
+    if (!problem)
+        problem = aof_copy_write(&copy, &run->dump, run->staging_dir, &whole);
+    if (problem)
+        return problem;
+    if (copy.torn_bytes)
+        return text_format("the last %s of this append-only file are not complete commands. To "
+                           "give them up, run `redis-check-aof --fix` on a copy",
+                           format_bytes((int64_t)copy.torn_bytes));
+    run->scratch = aof_copy_convert(&copy, &run->dump, whole.end);
+    if (run->scratch.outcome != SCRATCH_LOADED)
+        return text_format("Redis cannot convert this append-only file: %s", run->scratch.reason);
+    run->is_converted = true;
+    problem = verify_converted(run);
+    run->backup.summary.saved_s = whole.end.writes ? whole.end.time_s : whole.snapshot_s;
+    return problem;
+}
+
+static const char *stage_rdb(struct restore *run, int from, const char *path)
+{
+    struct progress progress;
+    struct stat status;
+    cleanup_close int to = -1;
+    const char *problem;
+
+    if (fstat(from, &status) < 0)
+        return strerror(errno);
+    problem = make_staging_dir(run, status.st_size);
+    if (problem)
+        return problem;
+    to = create_file(run, run->backup.path);
+    if (to < 0)
+        return describe_error(run->backup.path, -to);
+    progress = progress_begin(text_format("Copying %s", run->source));
+    problem = dump_copy(&run->dump, &(struct dump_copy){.from = from,
+                                                        .to = to,
+                                                        .size = status.st_size,
+                                                        .progress = &progress,
+                                                        .total = status.st_size});
+    if (!problem && fsync(to) < 0)
+        problem = describe_error(run->backup.path, errno);
+    if (!problem)
+        problem = verify_dataset(run, to, &run->backup);
+    if (problem)
+        return problem;
+    /* The AOF of Redis 6 begins like an RDB file. */
+    if (aof_copy_has_commands_at(to, run->backup.summary.end))
+        return ftruncate(to, 0) < 0 ? strerror(errno) : stage_aof(run, path);
+    return omission_find(to, &run->backup.summary);
+}
+
+/* The path is not resolved, so that no link of another user is followed as root. */
+static const char *stage_directory(struct restore *run)
+{
+    const char *source = run->source, *manifest;
+
+    if (*source != '/')
+        source = text_format("%s/%s", text_own(get_current_dir_name()), source);
+    manifest = aof_copy_find_manifest(source);
+    if (!manifest)
+        return "it is not a regular file, nor the directory of one append-only file";
+    return stage_aof(run, manifest);
 }
 
 const char *restore_stage_backup(struct restore *run)
 {
     cleanup_close int from = untrusted_open_file(run->source);
-    cleanup_close int to = -1;
-    const char *problem;
-    struct stat status;
+    const char *manifest, *problem;
+    char path[PATH_MAX] = "";
 
     if (from < 0)
-        return from == -EINVAL ? "it is not a regular file" : strerror(-from);
+        return from == -EINVAL ? stage_directory(run) : strerror(-from);
+    if (readlink(text_format("/proc/self/fd/%d", from), path, sizeof(path) - 1) < 0)
+        return text_format("its directory cannot be determined: %s", strerror(errno));
+    manifest = aof_copy_find_manifest(path);
+    if (manifest)
+        return stage_aof(run, manifest);
+    problem = omission_find_in_name(path);
+    if (problem)
+        return problem;
     /* Redis's user can read the copy, so it must not be made of an arbitrary file of root's. */
-    if (fstat(from, &status) < 0 || !rdb_file_begins_at(from, 0))
-        return "it is not an RDB file";
-    problem = make_staging_dir(run, status.st_size);
-    if (problem)
-        return problem;
-    run->backup.path = text_format("%s/" SCRATCH_RDB, run->staging_dir);
-    to = create_file(run, run->backup.path);
-    if (to < 0)
-        return describe_error(run->backup.path, -to);
-    problem = copy_file(run, from, to, status.st_size);
-    if (problem)
-        return problem;
-    problem = verify_dataset(run, to, &run->backup);
-    return problem ? problem : find_omission(run, from, to);
+    if (rdb_file_begins_at(from, 0))
+        return stage_rdb(run, from, path);
+    if (aof_copy_has_commands_at(from, 0))
+        return stage_aof(run, path);
+    if (rdb_file_packer(from))
+        return text_format("it is packed with %s. Unpack it first", rdb_file_packer(from));
+    return "it is not an RDB file or an append-only file";
 }
 
 /* ---- The previous dataset ---- */
