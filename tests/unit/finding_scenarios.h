@@ -532,6 +532,10 @@ static void report_reason(const char *name, char *reason)
           .attribute = "pingd", .ping = "ping", .ping_hosts = "192.0.2.1"}) \
     X(awaited_node_offline, DOWN, "newest-data-unavailable node=n2 is_offline=yes candidate=n1", \
       block_election(RANK_REASON_HOLDER_ABSENT); power_off(n2)) \
+    X(no_node_is_awaited, DOWN, "no-primary", \
+      block_election(RANK_REASON_HOLDER_ABSENT); n2->redis.awaited = false) \
+    X(several_nodes_are_awaited, DOWN, "newest-data-unavailable is_offline=", \
+      block_election(RANK_REASON_HOLDER_ABSENT); n3->redis.awaited = true) \
     X(startup_wait_counts_down, DOWN, "newest-data-unavailable wait_obstacle=", \
       block_election(RANK_REASON_HOLDER_ABSENT); power_off(n2); \
       facts.report.startup_wait = STARTUP_WAIT_APPLIES; facts.report.wait_left_s = 280) \

@@ -153,7 +153,8 @@ void rule_blocked_election(const struct facts *facts, struct findings *findings)
 
     if (facts->watch != FACTS_RESPONDED || facts->report.state != REPORT_BLOCKED)
         return;
-    if (find_unwatched_primary(facts))
+    /* redis-watch may not know yet for which node it waits. */
+    if (find_unwatched_primary(facts) || (!*awaited && is_about_one_node(id)))
         return;
     /* While servers are stopped on purpose, a forced promotion would be harmful advice. */
     if (findings_find(findings, FINDING_REDIS_DISABLED, nullptr) ||
@@ -172,9 +173,7 @@ void rule_blocked_election(const struct facts *facts, struct findings *findings)
     }
     if (id == FINDING_NEWEST_DATA_UNAVAILABLE)
         describe_startup_wait(finding, &facts->report);
-    if (!node && is_about_one_node(id))
-        finding_set(finding, "is_offline", finding_flag(true));
-    else if (is_about_one_node(id))
+    if (node && is_about_one_node(id))
         describe_awaited_node(finding, node);
     suggest_candidate(finding, &facts->report);
 }
