@@ -149,8 +149,8 @@ const struct verb verb_table[] = {
             "files. It connects to the primary, through its gate if it has one. Requires root.\n"
             "Give the options below first. All further arguments go to `redis-cli`, such as `-n 2 "
             "DBSIZE` or `--scan`. Without a command, it reads commands from the terminal or from "
-            "standard input. Send a command that has a password in that way, because every user "
-            "can see the arguments of a program.\n"
+            "standard input. Every user can see the arguments of a program, so send a password on "
+            "standard input too. `-X WORD` puts that input in the place of WORD.\n"
             "`CONFIG SET` and `ACL SETUSER` change one server until it restarts. Run `redis-ha "
             "sync --save` after them.",
         .options = {{.name = "node",

@@ -5,6 +5,7 @@
 #include "lib/redis/aof_cut.h"
 
 #include "lib/redis/aof.h"
+#include <string.h>
 #include <sys/param.h>
 
 struct unit {
@@ -44,24 +45,39 @@ static void end_unit(struct aof_cut *cut, const struct unit *unit)
     cut->is_in_transaction = unit->is_transaction;
 }
 
-/* A base file of commands has one timestamp, and then the whole dataset of that second. */
 static void add_timestamp(struct aof_cut *cut, struct aof_position *at, int64_t time_s)
 {
     if (!cut->first_s) {
         cut->first_s = time_s;
-        cut->begins_earlier = at->writes || at->file == 0;
+        cut->has_undated = at->writes;
+        cut->is_base_dated = at->file == 0;
     }
     at->time_s = time_s;
 }
 
+/* A write that is in progress, or that a crash has torn, is the last one. */
+static bool has_later_command(const char *bytes, size_t size)
+{
+    const char *end = bytes + size;
+    struct aof_entry entry;
+
+    while ((bytes = memmem(bytes, (size_t)(end - bytes), "\n*", 2))) {
+        bytes++;
+        if (aof_read_entry(bytes, (size_t)(end - bytes), &entry))
+            return true;
+    }
+    return false;
+}
+
 bool aof_cut_scan(struct aof_cut *cut, size_t file, const char *bytes, size_t offset, size_t size)
 {
-    struct aof_position at = {
-        .file = file, .offset = offset, .writes = cut->end.writes, .time_s = cut->end.time_s};
+    struct aof_position at = cut->end;
     bool is_open = false;
     struct aof_entry entry;
     struct unit unit = {};
 
+    at.file = file;
+    at.offset = offset;
     cut->end = at;
     for (size_t length; at.offset < size &&
                         (length = aof_read_entry(bytes + at.offset, size - at.offset, &entry));) {
@@ -73,6 +89,7 @@ bool aof_cut_scan(struct aof_cut *cut, size_t file, const char *bytes, size_t of
         if (entry.name) {
             add_command(&unit, &entry);
             at.writes += is_write(&entry);
+            at.last_write_s = at.time_s;
             is_open = unit.is_transaction && !aof_entry_is(&entry, "EXEC");
         }
         if (is_open)
@@ -81,14 +98,15 @@ bool aof_cut_scan(struct aof_cut *cut, size_t file, const char *bytes, size_t of
             end_unit(cut, &unit);
         cut->end = at;
     }
+    cut->is_damaged = at.offset < size && has_later_command(bytes + at.offset, size - at.offset);
     return cut->end.offset == size;
 }
 
 int64_t aof_cut_earliest_s(const struct aof_cut *cut)
 {
-    bool is_dated = cut->snapshot_s && (cut->first_s ? !cut->begins_earlier : !cut->end.writes);
-
-    if (is_dated)
-        return cut->snapshot_s + 1;
-    return cut->first_s ? MAX(cut->first_s, cut->snapshot_s) + 1 : 0;
+    if (!cut->first_s)
+        return cut->snapshot_s && !cut->end.writes ? cut->snapshot_s + 1 : 0;
+    if (cut->is_base_dated || !cut->snapshot_s)
+        return cut->first_s + 1;
+    return cut->has_undated ? MAX(cut->first_s, cut->snapshot_s + 1) : cut->snapshot_s + 1;
 }

@@ -11,8 +11,9 @@
 
 struct aof_position {
     size_t file, offset;
-    uint64_t writes; /* The commands before it, other than SELECT, MULTI and EXEC. */
-    int64_t time_s;  /* That of the command which follows. */
+    uint64_t writes;      /* The commands before it, other than SELECT, MULTI and EXEC. */
+    int64_t time_s;       /* That of the command which follows. */
+    int64_t last_write_s; /* That of the write before it. */
 };
 
 /* The caller sets the first two fields of a zeroed struct. */
@@ -26,9 +27,11 @@ struct aof_cut {
     bool is_in_transaction;   /* That flush is part of a transaction or a script. */
     uint64_t earlier_flushes; /* Those before `position`, ... */
     int64_t earlier_flush_s;  /* ... and the time of the last of them. */
-    struct aof_position end;  /* The end of the last complete write. Its time is that write's. */
+    struct aof_position end;  /* The end of the last complete command or transaction. */
     int64_t first_s;          /* The first timestamp. */
-    bool begins_earlier;      /* The commands before that, or in its file, are of earlier writes. */
+    bool has_undated;         /* Writes precede it. Redis repeats no timestamp in a new file. */
+    bool is_base_dated; /* It is in a base file of commands, which has that second's dataset. */
+    bool is_damaged;    /* More commands follow one that cannot be read. */
 };
 
 /*

@@ -47,6 +47,7 @@ static void a_time_keeps_the_writes_before_that_second(void **state)
     assert_cut(&cut, 1, AT(100) SELECT DEL AT(102), 3);
     cut = scan(103, first, second);
     assert_cut(&cut, 2, AT(105), 1);
+    assert_int_equal(cut.position.last_write_s, 102);
     cut = scan(106, first, second);
     assert_false(cut.is_found);
     assert_int_equal(cut.end.offset, strlen(second));
@@ -87,10 +88,19 @@ static void an_incomplete_end_is_not_counted(void **state)
         struct aof_cut cut = {};
 
         assert_false(aof_cut_scan(&cut, 1, bytes, 0, size));
-        assert_false(cut.is_found);
+        assert_false(cut.is_found || cut.is_damaged);
         assert_int_equal(cut.end.offset, strlen(DEL));
         assert_int_equal(cut.end.writes, 1);
     }
+}
+
+static void damage_is_no_incomplete_end(void **state)
+{
+    static const char bytes[] = DEL "*2\r\n$3\r\nDEL\r\n$999\r\na\r\n" FLUSHDB;
+    struct aof_cut cut = {};
+
+    assert_false(aof_cut_scan(&cut, 1, bytes, 0, strlen(bytes)));
+    assert_true(cut.is_damaged);
 }
 
 static int64_t earliest_of(const char *commands)
@@ -107,7 +117,7 @@ static void the_earliest_time_follows_all_writes_of_an_unknown_time(void **state
 
     assert_int_equal(earliest_of(""), 101);
     assert_int_equal(earliest_of(AT(150) DEL), 101);
-    assert_int_equal(earliest_of(DEL AT(150) DEL), 151);
+    assert_int_equal(earliest_of(DEL AT(150) DEL), 150);
     assert_int_equal(earliest_of(DEL), 0);
     assert_true(aof_cut_scan(&cut, 0, base, 0, strlen(base)));
     assert_int_equal(aof_cut_earliest_s(&cut), 201);
@@ -121,6 +131,7 @@ int main(void)
         cmocka_unit_test(the_last_flush_is_found_but_no_value_that_looks_like_one),
         cmocka_unit_test(a_transaction_with_a_flush_is_omitted),
         cmocka_unit_test(an_incomplete_end_is_not_counted),
+        cmocka_unit_test(damage_is_no_incomplete_end),
         cmocka_unit_test(the_earliest_time_follows_all_writes_of_an_unknown_time),
     };
 

@@ -91,7 +91,7 @@ void gather_recent_selfchecks(struct facts *facts, int max_age_ms, int64_t wait_
     if (geteuid() != 0 || !awaits_reply(&collector))
         return;
     text = group_request(text_format(SELFCHECK_REQUEST, facts->resource, max_age_ms), wait_ms,
-                         on_message, &collector);
+                         nullptr, on_message, &collector);
     add_results(facts, text);
 }
 

@@ -10,11 +10,15 @@
 #include "lib/process/run.h"
 #include <string.h>
 
+constexpr int PROGRESS_MS = 250;
+
 struct request {
     const char *text;
     int64_t wait_ms;
     group_message_fn *on_message;
     void *data;
+    struct progress *progress;
+    struct loop_timer *progress_timer;
     struct loop *loop;
     struct cpg_group *group;
     FILE *out;
@@ -43,6 +47,14 @@ static void on_timeout(void *loop)
     loop_stop(loop);
 }
 
+static void on_progress_timer(void *data)
+{
+    const struct request *request = data;
+
+    progress_update(request->progress, -1, -1);
+    loop_timer_start(request->progress_timer, PROGRESS_MS);
+}
+
 static int collect(const void *data, FILE *out)
 {
     static const struct cpg_group_events events = {.up = on_joined, .message = on_group_message};
@@ -54,14 +66,24 @@ static int collect(const void *data, FILE *out)
     request.out = out;
     loop_timer_start(loop_timer_new(request.loop, on_timeout, request.loop), request.wait_ms);
     request.group = cpg_group_open(request.loop, HELPER_CPG_GROUP, &events, &request);
+    if (request.progress) {
+        request.progress_timer = loop_timer_new(request.loop, on_progress_timer, &request);
+        on_progress_timer(&request);
+    }
     loop_run(request.loop);
+    if (request.progress)
+        fflush(stdout); /* This erases a bar. */
     return 0;
 }
 
-char *group_request(const char *text, int64_t wait_ms, group_message_fn *on_message, void *data)
+char *group_request(const char *text, int64_t wait_ms, struct progress *progress,
+                    group_message_fn *on_message, void *data)
 {
-    const struct request request = {
-        .text = text, .wait_ms = wait_ms, .on_message = on_message, .data = data};
+    const struct request request = {.text = text,
+                                    .wait_ms = wait_ms,
+                                    .progress = progress,
+                                    .on_message = on_message,
+                                    .data = data};
     char *replies = nullptr;
 
     (void)run_function_output(collect, &request, GROUP_REPLIES_MAX, &replies);

@@ -7,6 +7,7 @@
 
 #include "lib/corosync/cpg_group.h"
 #include "lib/corosync/nodes.h"
+#include "lib/ha/text/progress.h"
 #include <stdio.h>
 
 #define GROUP_REPLIES_MAX ((size_t)NODES_MAX * CPG_GROUP_MESSAGE_MAX) /* In bytes. */
@@ -18,9 +19,11 @@
 typedef bool group_message_fn(void *data, const char *text, FILE *out);
 
 /*
- * Waits for `wait_ms` at most. Returns what `on_message` has written, which is empty after a
- * failure, and which the caller frees. This requires root.
+ * Waits for `wait_ms` at most, and updates `progress` unless that is NULL. Returns what
+ * `on_message` has written, which is empty after a failure, and which the caller frees. This
+ * requires root.
  */
-char *group_request(const char *text, int64_t wait_ms, group_message_fn *on_message, void *data);
+char *group_request(const char *text, int64_t wait_ms, struct progress *progress,
+                    group_message_fn *on_message, void *data);
 
 #endif

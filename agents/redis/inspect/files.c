@@ -324,6 +324,16 @@ static void add_left(const struct difference *difference, const char *why, struc
                                  difference->text, why));
 }
 
+static void add_subject(const char *list, const struct difference *difference,
+                        struct strlist *reply)
+{
+    const char *kind = difference->subject == DIFFERENCE_ROLE ? "role " : "user ";
+
+    strlist_add(reply,
+                xasprintf("%s=%s%s", list, difference->subject == DIFFERENCE_SETTING ? "" : kind,
+                          difference->name));
+}
+
 /* Reports what only the local server has, and what its node's operator must save. */
 static void find_unsaved(const struct comparison *own, struct strlist *reply)
 {
@@ -355,10 +365,13 @@ void files_plan_edits(const struct strlist *request, const struct running_config
         if (!can_be_saved(difference) || is_due_to_update(&wanted, difference))
             continue;
         if (is_in_sync(running, source, difference) &&
-            observe_difference(&own, difference) == CONFIG_CHANGE_IN_FILES)
+            observe_difference(&own, difference) == CONFIG_CHANGE_IN_FILES) {
+            add_subject(INSPECT_FILES_PENDING, difference, reply);
             add_left(difference, "that edit awaits a restart", reply);
-        else
+        } else {
+            add_subject(INSPECT_FILES_EDITED, difference, reply);
             lines_add_edit(source, difference, reply);
+        }
     }
     find_unsaved(&own, reply);
     config_history_close(own.history, &unused);

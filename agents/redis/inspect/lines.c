@@ -23,7 +23,7 @@ static void add_line(const char *key, char *const *words, size_t count, struct s
     for (size_t i = 0; i < count; i++)
         strlist_add(&quoted, redis_conf_quote(words[i]));
     line = strlist_join((const char *const *)quoted.item, " ", " ");
-    strlist_add_value(reply, INSPECT_FILES_EDIT, line);
+    strlist_add_value(reply, INSPECT_FILES_LINE, line);
 }
 
 static void split_at_spaces(const char *text, struct strlist *words)

@@ -5,7 +5,7 @@
 
 #include "lib/ha/redis_resource/messages/differences.h"
 
-/* Appends an INSPECT_FILES_EDIT for each line that `server` needs for the subject of `difference`.
+/* Appends an INSPECT_FILES_LINE for each line that `server` needs for the subject of `difference`.
  */
 void lines_add_edit(const struct running_config *server, const struct difference *difference,
                     struct strlist *reply);

@@ -11,18 +11,18 @@
 #include "lib/ha/redis_resource/messages/inspect.h"
 #include "lib/ha/redis_resource/running/config_history.h"
 #include "lib/ha/redis_resource/settings/loader.h"
-#include "lib/redis/conf_text.h"
 #include <string.h>
 
 constexpr int QUERY_MS = 5000;
-constexpr size_t SHOWN_MAX = 5000; /* In bytes. The whole reply has to fit in one message. */
+constexpr size_t SHOWN_MAX = 3500;    /* In bytes. The whole reply has to fit in one message. */
+constexpr size_t SUBJECTS_MAX = 1000; /* In bytes, for each of the two lists. */
 constexpr int SHOWN_LINE_MAX = 300;
 
 struct persist {
     struct dump dump;
     const char *source; /* "HOST PORT" */
     struct strlist history;
-    struct strlist edits, left; /* The result of inspect_plan_edits(). */
+    struct inspect_edits edits;
     struct persist_files files;
 };
 
@@ -43,8 +43,8 @@ static const char *find_source(struct persist *run, const char *name)
 }
 
 /* `files` has read the present files or their copies. The history is that of the present ones. */
-static const char *plan(const struct persist *run, const struct dump *files, struct strlist *edits,
-                        struct strlist *left)
+static const char *plan(const struct persist *run, const struct dump *files,
+                        struct inspect_edits *edits)
 {
     cleanup_unprivileged struct unprivileged inspector = {.program = INSPECT_PROGRAM,
                                                           .reply_max = FILES_REPLY_MAX};
@@ -66,28 +66,27 @@ static const char *plan(const struct persist *run, const struct dump *files, str
     strlist_add_value(&request, INSPECT_PRIMARY, run->source);
     describe_next_start(&files->server, &scratch, &request);
     describe_history(run->dump.server.conf, &run->history, &request);
-    rc = inspect_plan_edits(&inspector, &request, edits, left);
+    rc = inspect_plan_edits(&inspector, &request, edits);
     return rc ? text_format("the servers cannot be compared with the files: %s", strerror(-rc))
               : nullptr;
 }
 
 static const char *test_copies(const struct persist *run)
 {
-    cleanup_secrets struct strlist edits = {}, left = {}, words = {};
+    cleanup_inspect_edits struct inspect_edits edits = {};
     struct dump copies = run->dump;
     const char *problem;
 
     copies.params.config = text_format("%s/0", run->files.copies);
     redis_server_open(&copies.server, &copies.context, &copies.params);
-    problem = plan(run, &copies, &edits, &left);
+    problem = plan(run, &copies, &edits);
     redis_server_close(&copies.server);
     if (problem)
         return text_format("after the edit, %s", problem);
-    if (!edits.count)
+    if (!edits.edited.count)
         return nullptr;
-    (void)redis_conf_split_line(edits.item[0], &words);
-    return text_format("after the edit, `%s` would still differ from the running server",
-                       words.count ? words.item[0] : "");
+    return text_format("after the edit, %.100s would still differ from the running server",
+                       edits.edited.item[0]);
 }
 
 static const char *take_step(struct persist *run, const char *source, bool writes)
@@ -97,10 +96,10 @@ static const char *take_step(struct persist *run, const char *source, bool write
 
     config_history_load(&run->dump.context, &run->history);
     if (!problem)
-        problem = plan(run, &run->dump, &run->edits, &run->left);
-    if (problem || !run->edits.count)
+        problem = plan(run, &run->dump, &run->edits);
+    if (problem || !run->edits.lines.count)
         return problem;
-    problem = persist_files_edit(&run->files, server, &run->edits);
+    problem = persist_files_edit(&run->files, server, &run->edits.lines);
     if (!problem)
         problem = persist_files_check(&run->files, server);
     if (!problem)
@@ -118,14 +117,26 @@ static void print_pair(const char *name, const char *value)
     printf("%s=%s\n", name, line);
 }
 
+/* The settings are at the end of a list, so a flood of users does not displace them. */
+static void print_subjects(const char *name, const struct strlist *subjects)
+{
+    size_t length = 0;
+
+    for (size_t i = subjects->count; i-- > 0;) {
+        length += strlen(name) + strlen("=\n") + strlen(subjects->item[i]);
+        if (length <= SUBJECTS_MAX)
+            print_pair(name, subjects->item[i]);
+    }
+}
+
 static void print_lines(const struct persist *run)
 {
     cleanup_strlist struct strlist lines = {};
     size_t shown = 0, length = 0;
 
     persist_files_describe(&run->files, &lines);
-    for (size_t i = 0; i < run->left.count; i++)
-        strlist_append(&lines, run->left.item[i], nullptr);
+    for (size_t i = 0; i < run->edits.left.count; i++)
+        strlist_append(&lines, run->edits.left.item[i], nullptr);
     for (; shown < lines.count && length < SHOWN_MAX; shown++) {
         const char *line = lines.item[shown];
 
@@ -146,11 +157,14 @@ int persist_config(const char *resource, const char *source, bool writes)
     if (dump_open(&run.dump, resource) == 0)
         problem = take_step(&run, source, writes);
     print_pair(problem ? CONFIG_SAVE_PROBLEM : CONFIG_SAVE_DONE, problem ? problem : "1");
+    if (run.edits.left.count)
+        print_pair(CONFIG_SAVE_LEFT, "1");
+    print_subjects(CONFIG_SAVE_EDITED, &run.edits.edited);
+    print_subjects(CONFIG_SAVE_PENDING, &run.edits.pending);
     print_lines(&run);
     persist_files_close(&run.files);
     strlist_clear(&run.history);
-    strlist_wipe(&run.edits);
-    strlist_clear(&run.left);
+    inspect_edits_clear(&run.edits);
     redis_server_close(&run.dump.server);
     return problem ? EXIT_FAILURE : EXIT_SUCCESS;
 }

@@ -111,5 +111,6 @@ def test_a_time_that_the_aof_does_not_reach_is_refused(cluster, node):
     assert node.output(["ls", "-A", BACKUPS]) == ""
     assert "of 0 keys" in back_up(node, earliest[1])
     assert "of 1 key " in back_up(node, next_second())
+    assert "deleted: 0" in node.output(["redis-ha", "backup", BACKUPS, "--keep", "1"])
     assert "in the future" in back_up(node, "2100-01-01T00:00:00Z", code=1)
     assert "expected `flush`, or a time" in back_up(node, "2026-02-30 10:00:00", code=1)

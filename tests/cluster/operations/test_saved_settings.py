@@ -79,6 +79,18 @@ def test_nothing_changes_unless_every_node_can_save(cluster, restored_files):
     cluster.redis(primary, "CONFIG", "SET", "timeout", *before)
 
 
+def test_an_edit_that_only_some_servers_have_applied_is_not_reverted(cluster, restored_files):
+    cluster.wait_healthy()
+    for node in cluster.lab.nodes:
+        node.run(["redis-ha", "append-config", "timeout 300"])
+    before, replica = texts(cluster), cluster.replicas()[0]
+    run(cluster, "restart", replica)
+    assert f"{replica}: cannot save: its files would get the running value of timeout" in run(
+        cluster, "sync", "--save", "--yes", code=1
+    )
+    assert texts(cluster) == before and setting(cluster, "timeout") == {"0", "300"}
+
+
 def test_settings_and_users_survive_a_power_failure(unfenced, restored_files):
     cluster = unfenced
     included = "# Ours.\r\nhz 11\r\nuser old on nopass +ping\r\nuser kept on nopass +ping"
@@ -102,7 +114,7 @@ def test_settings_and_users_survive_a_power_failure(unfenced, restored_files):
     output = run(cluster, "sync", "--save", "--yes")
     assert f"n1: saved {INCLUDED}" in output and "awaits a restart" in output
     for command in commands(GUIDE, "Change a setting or a user"):
-        cluster.node("n3").run(command, timeout=120)
+        cluster.node("n3").run(command.replace("--save", "--save --yes"), timeout=120)
     users = run(cluster, "cli", "ACL", "LIST")
     assert not any(rule.startswith("#") and rule in preview + output for rule in users.split())
 

@@ -158,14 +158,14 @@ static int write_backup(struct backup *backup)
         return cli_refuse("%s. No backup was written or deleted.", problem);
     if (!backup->summary.saved_s)
         backup->summary.saved_s = time(nullptr);
-    rc = backup_dir_publish(&backup->dir, &backup->summary);
+    rc = backup_dir_publish(&backup->dir, &backup->summary, backup->cut);
     if (rc)
         return cli_refuse("%s/%s: %s. No backup was deleted.", backup->path, backup->dir.name,
                           strerror(-rc));
     print_backup(backup);
     /* It must not count as a recent backup. */
     if (backup->cut) {
-        until_describe(backup->cut);
+        until_describe(backup->facts, backup->cut);
         return CLI_DONE;
     }
     problem = record_backup(backup);

@@ -163,7 +163,7 @@ const char *backup_dir_open(struct backup_dir *dir, const char *path, const stru
     return rc ? text_format("no file can be created in %s: %s", path, strerror(-rc)) : nullptr;
 }
 
-int backup_dir_publish(struct backup_dir *dir, const struct rdb_summary *summary)
+int backup_dir_publish(struct backup_dir *dir, const struct rdb_summary *summary, bool is_rebuilt)
 {
     time_t saved = (time_t)summary->saved_s;
     struct tm utc = {};
@@ -172,7 +172,8 @@ int backup_dir_publish(struct backup_dir *dir, const struct rdb_summary *summary
 
     gmtime_r(&saved, &utc);
     (void)strftime(time, sizeof(time), TIME_FORMAT, &utc);
-    dir->name = text_format("%s%s-%" PRId64 "%s", dir->prefix, time, summary->keys, dir->suffix);
+    dir->name = text_format("%s%s%s-%" PRId64 "%s", dir->prefix, is_rebuilt ? "until-" : "", time,
+                            summary->keys, dir->suffix);
     if (fstat(dir->work, &work) < 0)
         return -errno;
     if (!(work.st_mode & 077) && fchmod(dir->file, 0600) < 0)

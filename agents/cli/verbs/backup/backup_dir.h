@@ -25,8 +25,12 @@ struct backup_dir {
  */
 const char *backup_dir_open(struct backup_dir *dir, const char *path, const struct facts *facts);
 
-/* Gives the file its name, durably and with mode 0600. Returns 0 or -errno. */
-[[nodiscard]] int backup_dir_publish(struct backup_dir *dir, const struct rdb_summary *summary);
+/*
+ * Gives the file its name, durably and with mode 0600. With `is_rebuilt`, that is one which
+ * retention neither counts nor deletes. Returns 0 or -errno.
+ */
+[[nodiscard]] int backup_dir_publish(struct backup_dir *dir, const struct rdb_summary *summary,
+                                     bool is_rebuilt);
 
 struct retention {
     size_t deleted;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * An AOF reaches back to its last rewrite, and has the times at which this node's server executed
- * the writes. No running server is contacted.
+ * the writes.
  */
 #include "agents/cli/verbs/backup/backup_until.h"
 
@@ -115,12 +115,20 @@ static const char *find_aof(const struct redis_server *server)
     return stat(single, &status) == 0 ? single : nullptr;
 }
 
-/* Returns true if the local server has received all writes until a moment ago. */
-static bool is_current(const struct facts *facts)
+/*
+ * Returns true if the AOF has all writes until a moment ago. After a full sync, the manifest lists
+ * the old files until the new ones are complete, and INFO shows that like any other rewrite.
+ */
+static bool is_aof_current(const struct dump *dump, const struct facts *facts)
 {
     const struct facts_node *here = facts_find(facts, facts->here);
+    struct redis_info info = {};
 
-    return here && (here == facts_primary(facts) || facts_is_replicating(here));
+    if (!here || (here != facts_primary(facts) && !facts_is_replicating(here)))
+        return false;
+    if (dump_query_info(&dump->server.endpoint, &info) || !info.aof_enabled)
+        return false;
+    return !info.aof_rewriting && !info.aof_rewrite_scheduled && !info.loading;
 }
 
 static const char *check_flush(const struct aof_cut *cut)
@@ -134,12 +142,13 @@ static const char *check_flush(const struct aof_cut *cut)
                        format_local(cut->snapshot_s));
 }
 
-static const char *check_time(const struct aof_cut *cut, const struct dump *dump,
-                              const struct facts *facts)
+static const char *check_time(const struct aof_cut *cut, const struct dump *dump, bool is_current)
 {
     int64_t earliest_s = aof_cut_earliest_s(cut);
     bool is_stamped = redis_conf_equals(dump->server.conf, "aof-timestamp-enabled", "yes");
 
+    if (!earliest_s && is_stamped)
+        return "this node's AOF has no timestamp since its last rewrite. " ELSEWHERE;
     if (!earliest_s || (!cut->is_found && !is_stamped))
         return "this node's AOF has no timestamps for that time. For the future, run:\n"
                "redis-ha cli CONFIG SET aof-timestamp-enabled yes && redis-ha sync --save\n"
@@ -147,9 +156,9 @@ static const char *check_time(const struct aof_cut *cut, const struct dump *dump
     if (cut->until_s < earliest_s)
         return text_format("the earliest time that this node's AOF reaches is '%s'. " ELSEWHERE,
                            format_local(earliest_s));
-    if (!cut->is_found && !is_current(facts))
-        return "this node's AOF ends before that time, and its server does not replicate. Use "
-               "the primary's node";
+    if (!cut->is_found && !is_current)
+        return "this node's AOF ends before that time, and may lack writes, because its server is "
+               "down, disconnected or rewriting it. Use another node, or try again";
     return nullptr;
 }
 
@@ -170,17 +179,20 @@ static const char *copy_result(const struct dump *dump, const char *directory, i
                                                .total = status.st_size});
 }
 
-static const char *convert(const struct dump *dump, const struct facts *facts,
-                           struct aof_copy *copy, const char *directory, struct aof_cut *cut)
+static const char *convert(const struct dump *dump, bool is_current, struct aof_copy *copy,
+                           const char *directory, struct aof_cut *cut)
 {
     const char *problem = aof_copy_write(copy, dump, directory, cut);
     struct scratch_result result;
 
+    if (!problem && cut->is_damaged && !(cut->until_s && cut->is_found))
+        return text_format("this node's AOF is damaged %s before its end. Use another node",
+                           format_bytes((int64_t)copy->torn_bytes));
     if (!problem && copy->torn_bytes)
-        printf("Note: the last %s of the AOF are not complete commands, and are ignored.\n",
+        printf("Note: the last %s of the AOF cannot be read, and are not counted.\n",
                format_bytes((int64_t)copy->torn_bytes));
     if (!problem)
-        problem = cut->until_s ? check_time(cut, dump, facts) : check_flush(cut);
+        problem = cut->until_s ? check_time(cut, dump, is_current) : check_flush(cut);
     if (problem)
         return problem;
     if (!cut->is_found)
@@ -198,6 +210,7 @@ const char *until_write(const struct dump *dump, const struct facts *facts, stru
 {
     const struct redis_server *server = &dump->server;
     cleanup_aof_copy struct aof_copy copy = {};
+    bool is_current = is_aof_current(dump, facts);
     const char *path, *problem, *directory;
 
     if (!server->conf)
@@ -206,13 +219,13 @@ const char *until_write(const struct dump *dump, const struct facts *facts, stru
     if (!path)
         return "--until needs an append-only file (AOF), and this node has none";
     printf("Source: the AOF of %s%s.\n", facts->here,
-           is_current(facts) ? "" : ", whose server is not known to have the latest writes");
+           is_current ? "" : ", which is not known to have the latest writes");
     problem = aof_copy_open(&copy, path, &server->privileges);
     if (problem)
         return text_format("this node's AOF cannot be read: %s", problem);
     problem = scratch_make_directory(dump, "backup", aof_copy_space(&copy), &directory);
     if (!problem)
-        problem = convert(dump, facts, &copy, directory, cut);
+        problem = convert(dump, is_current, &copy, directory, cut);
     if (!problem)
         problem = copy_result(dump, directory, fd);
     scratch_remove_directory(server, directory);
@@ -231,13 +244,13 @@ static const char *format_moment(int64_t time_s)
     return time_s ? text_format(" at %s", format_local(time_s)) : "";
 }
 
-void until_describe(const struct aof_cut *cut)
+void until_describe(const struct facts *facts, const struct aof_cut *cut)
 {
     uint64_t omitted = cut->end.writes - cut->position.writes;
 
     if (cut->until_s)
-        printf("It has all writes before %s, and omits %s.\n", format_local(cut->until_s),
-               format_writes(omitted, "later"));
+        printf("It has the writes that %s had before %s, and omits %s.\n", facts->here,
+               format_local(cut->until_s), format_writes(omitted, "later"));
     else if (cut->is_in_transaction)
         printf("It omits the transaction or script with the %s%s, and all that follows: %s.\n",
                cut->flush, format_moment(cut->position.time_s),
@@ -245,6 +258,10 @@ void until_describe(const struct aof_cut *cut)
     else
         printf("It omits the %s%s, and %s.\n", cut->flush, format_moment(cut->position.time_s),
                format_writes(omitted - 1, "later"));
+    if (cut->until_s && cut->position.last_write_s)
+        printf("Its last write is of %s. A replica that lagged at that time has received some "
+               "writes later.\n",
+               format_local(cut->position.last_write_s));
     if (cut->earlier_flushes)
         printf("Note: it still has the effect of %s earlier flush%s, the last of them%s.\n",
                format_number(cut->earlier_flushes), cut->earlier_flushes == 1 ? "" : "es",

@@ -19,6 +19,6 @@ const char *until_write(const struct dump *dump, const struct facts *facts, stru
                         int fd);
 
 /* Prints what that file lacks. */
-void until_describe(const struct aof_cut *cut);
+void until_describe(const struct facts *facts, const struct aof_cut *cut);
 
 #endif

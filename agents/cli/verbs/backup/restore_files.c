@@ -99,7 +99,7 @@ static const char *stage_aof(struct restore *run, const char *path)
         return text_format("Redis cannot convert this append-only file: %s", run->scratch.reason);
     run->is_converted = true;
     problem = verify_converted(run);
-    run->backup.summary.saved_s = whole.end.writes ? whole.end.time_s : whole.snapshot_s;
+    run->backup.summary.saved_s = whole.end.writes ? whole.end.last_write_s : whole.snapshot_s;
     return problem;
 }
 

@@ -34,6 +34,7 @@ struct sync {
     const char *primary_name, *source_name;
     struct report_node source;
     struct unprivileged inspector;
+    struct sync_save_result saved;
     bool has_changed;   /* A server was changed, or may have been. */
     bool is_incomplete; /* A difference remains, or something could not be compared. */
 };
@@ -188,8 +189,9 @@ static int confirm(struct sync *run)
 static int save(struct sync *run)
 {
     cleanup_gathered struct gathered gathered = {};
-    bool is_complete = sync_save_write(&run->report, run->source_name, &run->has_changed);
+    bool is_complete = sync_save_write(&run->report, run->source_name, &run->saved);
 
+    run->has_changed |= run->saved.has_changed;
     /* The status would otherwise show the differences until the next self-checks. */
     gather(run->report.resource, GATHER_WATCH_MS, CLI_PACEMAKER_MS, &gathered);
     gather_selfchecks(gathered.facts[0]);
@@ -220,8 +222,10 @@ static int conclude(struct sync *run)
     if (!has_same_primary(run))
         return cli_fail(run->has_changed, "%s may no longer be the primary. See redis-ha status.",
                         run->primary_name);
-    printf("Done. All servers%s have the users and settings of %s.\n",
-           run->saves ? " and their files" : "", run->source_name);
+    printf("Done. All servers have the users and settings of %s.\n", run->source_name);
+    if (run->saves)
+        printf("So do their files%s.\n",
+               run->saved.has_left ? ", except for what is listed above as not changed" : "");
     return CLI_DONE;
 }
 

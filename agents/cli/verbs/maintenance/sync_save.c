@@ -57,6 +57,7 @@ static bool on_message(void *data, const char *text, FILE *out)
 static void step_take(struct step *step, const char *name, const char *source)
 {
     cleanup_free char *request = nullptr, *replies = nullptr;
+    struct progress progress = progress_start();
     const char *rest;
 
     snprintf(step->request.step, sizeof(step->request.step), "%s", name);
@@ -64,8 +65,8 @@ static void step_take(struct step *step, const char *name, const char *source)
     if (random_hex(step->request.id, sizeof(step->request.id)))
         return;
     request = config_save_write_request(step->report->resource, &step->request);
-    fflush(stdout);
-    rest = replies = group_request(request, CONFIG_SAVE_MS + MARGIN_MS, on_message, step);
+    rest = replies =
+        group_request(request, CONFIG_SAVE_MS + MARGIN_MS, &progress, on_message, step);
     for (char *reply; (reply = str_paragraph(&rest)); free(reply))
         (void)store(step, reply + strspn(reply, "\n"));
 }
@@ -98,6 +99,24 @@ static const char *find_problem(const struct strlist *reply)
     return "redis-selfcheck has not finished";
 }
 
+/* After a restart of some servers, only the others still know that an edit is the operator's. */
+static const char *find_reverted_edit(struct step *step, const struct strlist *reply)
+{
+    for_each_node (other, step->report) {
+        cleanup_strlist struct strlist pending = {};
+
+        strlist_lookup_all(reply_of(step, other), CONFIG_SAVE_PENDING, &pending);
+        for (size_t i = 0; i < pending.count; i++) {
+            if (strlist_contains(reply, text_format(CONFIG_SAVE_EDITED "=%s", pending.item[i])))
+                return text_format(
+                    "its files would get the running value of %s, but those of %s "
+                    "have an edit of it. Apply that with redis-ha restart, or undo it",
+                    pending.item[i], other->name);
+        }
+    }
+    return nullptr;
+}
+
 static bool are_all_running(const struct report *report)
 {
     bool is_complete = true;
@@ -123,6 +142,8 @@ bool sync_save_try(const struct report *report, const char *source, bool shows_e
         const struct strlist *reply = reply_of(&step, node);
         const char *problem = find_problem(reply);
 
+        if (!problem)
+            problem = find_reverted_edit(&step, reply);
         if (shows_edits || problem)
             print_values(reply, CONFIG_SAVE_LINE, text_format("%s: ", node->name));
         if (problem)
@@ -134,7 +155,8 @@ bool sync_save_try(const struct report *report, const char *source, bool shows_e
     return is_possible;
 }
 
-bool sync_save_write(const struct report *report, const char *source, bool *has_changed)
+bool sync_save_write(const struct report *report, const char *source,
+                     struct sync_save_result *result)
 {
     cleanup_step struct step step = {.report = report};
     bool is_complete = true;
@@ -155,7 +177,8 @@ bool sync_save_write(const struct report *report, const char *source, bool *has_
             printf("%s: no %sfile was saved: %s\n", node->name, has_saved ? "other " : "", problem);
         else if (!has_saved)
             printf("%s: its files need no edit\n", node->name);
-        *has_changed |= has_saved || is_unknown;
+        result->has_changed |= has_saved || is_unknown;
+        result->has_left |= strlist_lookup(reply, CONFIG_SAVE_LEFT) != nullptr;
         is_complete &= !problem;
     }
     return is_complete;

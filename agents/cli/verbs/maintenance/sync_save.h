@@ -13,7 +13,13 @@
  */
 bool sync_save_try(const struct report *report, const char *source, bool shows_edits);
 
+struct sync_save_result {
+    bool has_changed; /* A file was changed, or may have been. */
+    bool has_left;    /* A difference remains that was listed as not changed. */
+};
+
 /* Has them make the edits, and prints what each has changed. Returns true if all have finished. */
-bool sync_save_write(const struct report *report, const char *source, bool *has_changed);
+bool sync_save_write(const struct report *report, const char *source,
+                     struct sync_save_result *result);
 
 #endif

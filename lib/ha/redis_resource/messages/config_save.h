@@ -25,7 +25,11 @@
 #define CONFIG_SAVE_CHANGED "changed" /* The path of a file that was replaced. */
 #define CONFIG_SAVE_PROBLEM "problem"
 #define CONFIG_SAVE_DONE    "done" /* Without this or a problem, the program was killed. */
-#define CONFIG_SAVE_LINE    "line" /* Output for the operator. It is truncated at about 6 kB. */
+#define CONFIG_SAVE_LEFT    "left" /* The files differ from the servers in something else. */
+/* These lists are truncated to fit. The first two are those of struct inspect_edits. */
+#define CONFIG_SAVE_EDITED  "edited"
+#define CONFIG_SAVE_PENDING "pending"
+#define CONFIG_SAVE_LINE    "line" /* Output for the operator. */
 
 struct config_save_request {
     char id[17]; /* Random hexadecimal digits. */

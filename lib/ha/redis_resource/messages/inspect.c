@@ -247,7 +247,7 @@ int inspect_compare_files(struct unprivileged *inspector, const struct strlist *
 }
 
 int inspect_plan_edits(struct unprivileged *inspector, const struct strlist *request,
-                       struct strlist *edits, struct strlist *left)
+                       struct inspect_edits *edits)
 {
     cleanup_secrets struct strlist reply = {};
     int rc = call(inspector, request, &reply);
@@ -256,9 +256,19 @@ int inspect_plan_edits(struct unprivileged *inspector, const struct strlist *req
         return rc;
     if (!read_errors(&reply, 1, &rc))
         return reject_reply(inspector);
-    strlist_lookup_all(&reply, INSPECT_FILES_EDIT, edits);
-    strlist_lookup_all(&reply, INSPECT_FILES_LEFT, left);
+    strlist_lookup_all(&reply, INSPECT_FILES_LINE, &edits->lines);
+    strlist_lookup_all(&reply, INSPECT_FILES_EDITED, &edits->edited);
+    strlist_lookup_all(&reply, INSPECT_FILES_PENDING, &edits->pending);
+    strlist_lookup_all(&reply, INSPECT_FILES_LEFT, &edits->left);
     return rc;
+}
+
+void inspect_edits_clear(struct inspect_edits *edits)
+{
+    strlist_wipe(&edits->lines);
+    strlist_clear(&edits->edited);
+    strlist_clear(&edits->pending);
+    strlist_clear(&edits->left);
 }
 
 /* ---- Probing ---- */

@@ -161,15 +161,26 @@ void inspect_request_files(const struct redis_endpoint *server, int64_t timeout_
 
 /*
  * If such a request also has INSPECT_PRIMARY, the reply has the edits with which the local files
- * would give that server's users and settings. These are lines of redis.conf with secrets, in the
- * form that conf_edit_add() takes. The others are clauses about differences that remain.
+ * would give that server's users and settings.
  */
-#define INSPECT_FILES_EDIT "edit"
-#define INSPECT_FILES_LEFT "left"
+#define INSPECT_FILES_LINE    "line"
+#define INSPECT_FILES_EDITED  "edited"
+#define INSPECT_FILES_PENDING "pending"
+#define INSPECT_FILES_LEFT    "left"
 
-/* Sends it, and appends to both lists. Returns the same as inspect_compare_files(). */
+/* A subject is the name of a setting, "user NAME" or "role NAME". */
+struct inspect_edits {
+    struct strlist lines;   /* Lines of redis.conf with secrets, as conf_edit_add() takes them. */
+    struct strlist edited;  /* Their subjects. */
+    struct strlist pending; /* The subjects whose edit in the files awaits a restart, and stays. */
+    struct strlist left;    /* A clause about each difference that remains. */
+};
+
+/* Sends it, and fills zeroed edits. Returns the same as inspect_compare_files(). */
 [[nodiscard]] int inspect_plan_edits(struct unprivileged *inspector, const struct strlist *request,
-                                     struct strlist *edits, struct strlist *left);
+                                     struct inspect_edits *edits);
+void inspect_edits_clear(struct inspect_edits *edits);
+#define cleanup_inspect_edits __attribute__((cleanup(inspect_edits_clear)))
 
 /* ---- Probing client endpoints ---- */
 
