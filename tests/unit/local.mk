@@ -51,6 +51,7 @@ unit_tests = \
 	%D%/test_persistent_files \
 	%D%/test_proc \
 	%D%/test_proc_start \
+	%D%/test_progress \
 	%D%/test_product \
 	%D%/test_quorum \
 	%D%/test_rdb_file \

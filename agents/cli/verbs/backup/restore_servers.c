@@ -168,7 +168,8 @@ static const char *load_local(struct start *start, const struct dataset *dataset
         }
         if (!deadline_sleep(deadline, POLL_MS))
             return explain_failed_start(start);
-        progress_update(&progress, -1, -1);
+        progress_update(&progress, start->local.loading ? start->local.loaded_bytes : -1,
+                        start->local.loading_bytes);
     }
     if (start->local.keys < dataset->min_keys || start->local.keys > dataset->summary.keys)
         return text_format("Redis on %s loaded %s, but the file has %s", start->here,
@@ -203,12 +204,14 @@ static const char *promote_local(struct start *start)
     struct restore *run = start->run;
     struct report *report = &run->lock.report;
     struct deadline deadline = deadline_in(PROMOTE_MS), force_deadline = deadline_in(FORCE_MS);
+    struct progress progress = progress_start();
 
     do {
         const char *problem = poll_local(start);
 
         if (problem)
             return problem;
+        progress_update(&progress, -1, -1);
         if (report_query(run->facts->resource, REPORT_NOW, deadline, report))
             continue;
         /* A server above maxmemory will not accept writes, however long this waits. */
@@ -343,6 +346,20 @@ static const char *explain_sync_timeout(const struct start *start, const struct 
     return text_format("%s did not synchronize", format_list(missing));
 }
 
+/* Shows the replica that has the most left to receive or to load. */
+static void show_slowest(const struct report *report, struct progress *progress)
+{
+    struct load_progress slowest = {};
+
+    for_each_node (node, report) {
+        const struct load_progress *own = &node->progress;
+
+        if (own->done < own->total && own->total - own->done > slowest.total - slowest.done)
+            slowest = *own;
+    }
+    progress_update(progress, slowest.total ? (int64_t)slowest.done : -1, (int64_t)slowest.total);
+}
+
 static const char *wait_for_replicas(struct start *start)
 {
     struct progress progress = progress_begin("Waiting for the replicas to synchronize");
@@ -365,7 +382,7 @@ static const char *wait_for_replicas(struct start *start)
             deadline = deadline_min(limit, deadline_in(IDLE_MS));
         if (!deadline_sleep(deadline, POLL_MS))
             return explain_sync_timeout(start, &missing);
-        progress_update(&progress, -1, -1);
+        show_slowest(&start->run->lock.report, &progress);
     }
 }
 
