@@ -6,6 +6,11 @@ import re
 from documents import TOP
 
 DOCUMENT = (TOP / "docs/how-to/acl-users.md").read_text()
-ACL_LINES = re.search(r"^```\n(user .*?)^```$", DOCUMENT, re.M | re.S)[1]
+ACL_LINES = re.search(r"^```\n(user ha .*?)^```$", DOCUMENT, re.M | re.S)[1]
 HAPROXY_EDIT = re.search(r"replace `(.*?)` with `(.*?)`", DOCUMENT).groups()
 AUTH = "/etc/redis-ha/auth-of-redis"
+
+
+def user_line(name):
+    """Returns the line that defines a user."""
+    return re.search(rf"^user {name} on .*", DOCUMENT, re.M)[0]
