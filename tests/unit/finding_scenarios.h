@@ -612,6 +612,11 @@ static void report_reason(const char *name, char *reason)
     X(test_write_oom, DOWN, "writes-rejected-oom", facts.write = WRITE_OOM) \
     X(test_write_misconf, DOWN, "save-failed", facts.write = WRITE_MISCONF) \
     X(test_write_noreplicas, DOWN, "writes-rejected-noreplicas", facts.write = WRITE_NOREPLICAS) \
+    X(password_changed_on_primary, UNKNOWN, "password-rejected node=n2", \
+      facts.write = WRITE_WRONG_PASSWORD) \
+    X(password_change_missed_here, DEGRADED, "replica-users-differ node=n1", \
+      facts.write = WRITE_WRONG_PASSWORD; \
+      differ(n1, REPORT_GROUP_USERS, "user default has a different password")) \
     X(test_write_busy, DOWN, "writes-rejected reason=BUSY", \
       facts.write = WRITE_REJECTED; strcpy(facts.write_error, "BUSY")) \
     X(only_monitor_saw_oom, DOWN, "writes-rejected-oom", degrade(&n2->redis_failure, OOM)) \

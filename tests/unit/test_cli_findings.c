@@ -376,6 +376,18 @@ static void the_first_line_promises_writes_only_where_they_work(void **unused)
     }
 }
 
+/* A member of haclient can become root on every node. */
+static void no_step_advises_joining_haclient(void **unused)
+{
+    for (enum finding_id id = 0; id < FINDING_ID_COUNT; id++) {
+        for (size_t i = 0; i < FINDING_STEPS_MAX; i++) {
+            const char *text = finding_table[id].steps[i].text;
+
+            assert_false(text && strstr(text, "haclient"));
+        }
+    }
+}
+
 static size_t count_occurrences(const char *text, const char *part)
 {
     size_t count = 0;
@@ -764,6 +776,7 @@ int main(void)
         cmocka_unit_test(the_reference_shows_each_form_of_a_template),
         cmocka_unit_test(every_placeholder_is_filled_and_both_remedies_exist),
         cmocka_unit_test(a_tag_survives_truncation_of_its_text),
+        cmocka_unit_test(no_step_advises_joining_haclient),
         cmocka_unit_test(the_first_line_promises_writes_only_where_they_work),
         cmocka_unit_test(only_a_write_port_keeps_clients_from_writing),
         cmocka_unit_test(only_commands_are_wider_than_the_terminal),

@@ -137,8 +137,9 @@ enum facts_write {
     WRITE_MISCONF,
     WRITE_NOREPLICAS,
     WRITE_READONLY,
-    WRITE_DENIED,   /* The applications' user has lost a permission that redis.conf gives it. */
-    WRITE_REJECTED, /* For any other reason. */
+    WRITE_DENIED, /* The applications' user has lost a permission that redis.conf gives it. */
+    WRITE_WRONG_PASSWORD, /* That user has no password that redis.conf gives it. */
+    WRITE_REJECTED,       /* For any other reason. */
 };
 
 /* The configuration that matters at the next failure. Strings are NULL if not set. */

@@ -156,12 +156,43 @@ static bool denies_applications(struct facts *facts, struct redis_client *client
     return true;
 }
 
+/* Returns true if the user `default` has none of the passwords that redis.conf gives it. */
+static bool lacks_configured_password(const struct redis_conf *conf, struct redis_client *client)
+{
+    cleanup_strlist struct strlist rules = {}, user = {};
+
+    redis_conf_password_rules(conf, &rules);
+    if (!rules.count)
+        return false;
+    if (redis_command_args(client, deadline_in(WRITE_MS), &user, "ACL", "GETUSER", "default") < 0)
+        return false;
+    for (size_t i = 0; i < rules.count; i++) {
+        if (strlist_contains(&user, rules.item[i] + strlen("#")))
+            return false;
+    }
+    return !strlist_contains(&user, "nopass");
+}
+
+/* Our own user may log in where theirs may not. */
+static bool locks_out_applications(const struct facts *facts, const struct redis_conf *conf,
+                                   struct redis_client *client)
+{
+    return facts->permits_applications && lacks_configured_password(conf, client) &&
+           has_only_our_users(client);
+}
+
+/* In a cluster with one password, our login is that of the applications. */
+static bool is_login_of_applications(const struct redis_endpoint *endpoint)
+{
+    return endpoint->password && (!endpoint->username || str_eq(endpoint->username, "default"));
+}
+
 /*
  * Performs a test write on the primary. SETRANGE with an empty value changes nothing, but is
  * rejected or paused like any other write.
  */
-static enum facts_write attempt_write(struct facts *facts, const struct redis_endpoint *endpoint,
-                                      int64_t timeout_ms)
+static enum facts_write attempt_write(struct facts *facts, const struct redis_conf *conf,
+                                      const struct redis_endpoint *endpoint, int64_t timeout_ms)
 {
     cleanup_redis_client struct redis_client *client = nullptr;
     cleanup_free char *problem = nullptr;
@@ -170,6 +201,8 @@ static enum facts_write attempt_write(struct facts *facts, const struct redis_en
 
     if (rc == -EUSERS)
         return WRITE_MAXCLIENTS;
+    if (rc == -EACCES && is_login_of_applications(endpoint) && strstr(problem, "WRONGPASS"))
+        return WRITE_WRONG_PASSWORD;
     if (rc < 0)
         return rc == -ECONNRESET ? WRITE_INTERRUPTED : WRITE_NOT_TESTED;
     rc =
@@ -182,17 +215,20 @@ static enum facts_write attempt_write(struct facts *facts, const struct redis_en
     }
     if (result == WRITE_ACCEPTED && denies_applications(facts, client))
         return WRITE_DENIED;
+    if (result == WRITE_ACCEPTED && locks_out_applications(facts, conf, client))
+        return WRITE_WRONG_PASSWORD;
     if (result == WRITE_ACCEPTED)
         facts->is_near_maxmemory = is_near_maxmemory(client);
     return result;
 }
 
-static void test_write_at(struct facts *facts, const struct redis_endpoint *endpoint)
+static void test_write_at(struct facts *facts, const struct redis_conf *conf,
+                          const struct redis_endpoint *endpoint)
 {
-    facts->write = attempt_write(facts, endpoint, WRITE_MS);
+    facts->write = attempt_write(facts, conf, endpoint, WRITE_MS);
     if (facts->write != WRITE_BLOCKED)
         return;
-    facts->write = attempt_write(facts, endpoint, RETRY_WRITE_MS);
+    facts->write = attempt_write(facts, conf, endpoint, RETRY_WRITE_MS);
     /* The server has stopped responding altogether since the first connection. */
     if (facts->write == WRITE_NOT_TESTED)
         facts->reaches_primary = false;
@@ -242,5 +278,5 @@ void gather_test_write(struct facts *facts)
         endpoint.unix_path = nullptr;
         endpoint.user = nullptr; /* The owner of a process on another machine cannot be checked. */
     }
-    test_write_at(facts, &endpoint);
+    test_write_at(facts, server.conf, &endpoint);
 }

@@ -112,6 +112,33 @@ static void explain_pause(const struct facts *facts, const struct facts_node *pr
         report_pause(facts, primary, findings);
 }
 
+/* Returns true if a replica was compared with the primary, and has its users and passwords. */
+static bool has_users_of_primary(const struct facts_node *node)
+{
+    const struct report_comparison *comparison = &node->redis.comparison;
+
+    if (!facts_is_replicating(node) || !*comparison->primary || comparison->unknown)
+        return false;
+    return !comparison->groups[REPORT_GROUP_USERS].count;
+}
+
+/*
+ * Returns true if the local replica differs from the primary while another one does not. Our files
+ * then say nothing about the password that the applications have.
+ */
+static bool is_local_replica_the_exception(const struct facts *facts)
+{
+    const struct facts_node *local = facts_find(facts, facts->here);
+
+    if (!local || local == facts_primary(facts) || has_users_of_primary(local))
+        return false;
+    for_each_node (node, facts) {
+        if (has_users_of_primary(node))
+            return true;
+    }
+    return false;
+}
+
 /* Checks the report of redis-watch that the primary accepts writes against the test write. */
 static void verify_writes(const struct facts *facts, const struct facts_node *primary,
                           struct findings *findings)
@@ -119,6 +146,8 @@ static void verify_writes(const struct facts *facts, const struct facts_node *pr
     const struct facts_failure *monitor = &primary->redis_failure;
     enum finding_id id = degraded_id(monitor);
 
+    if (facts->write == WRITE_WRONG_PASSWORD && !is_local_replica_the_exception(facts))
+        findings_add(findings, FINDING_PASSWORD_REJECTED, primary->name);
     switch (facts->write) {
     case WRITE_BLOCKED:
         report_pause(facts, primary, findings);
