@@ -8,8 +8,8 @@ from documents import commands
 
 ADMIN, ADMIN_AUTH, CLIENT_AUTH = "redis-ha", "/etc/redis-ha/admin-auth", "/etc/redis-ha/auth"
 USERS_GUIDE = "docs/how-to/acl-users.md"
-# On a node, this is redis-cli for the administrator.
-ADMIN_CLI = commands(USERS_GUIDE, "Users and permissions")[0].removesuffix(" CONFIG GET maxmemory")
+# On a node, this is redis-cli for the administrator. Unlike `redis-ha cli`, it needs no running cluster.
+ADMIN_CLI = f"""REDISCLI_AUTH="$(sed -n 's/^password *//p' {ADMIN_AUTH})" redis-cli --user {ADMIN}"""
 
 
 def admin_password(node):

@@ -9,6 +9,8 @@ from contextlib import ExitStack, contextmanager
 
 import pytest
 
+from cluster.helpers.acl_guide import user_line
+from cluster.helpers.example import password_hash
 from cluster.helpers.findings import finding_ids, wait_finding
 from cluster.helpers.labs import new_lab
 from cluster.helpers.load import connect, full_syncs
@@ -16,7 +18,8 @@ from cluster.helpers.setup_cluster import CONF, GUIDE, SetupCluster
 from cluster.helpers.setup_steps import extend_setup
 from cluster.helpers.topologies import wait_ok
 from cluster.helpers.user_checks import WARNING, assert_applications_are_restricted, refused_logins
-from cluster.helpers.users import ADMIN, ADMIN_AUTH, ADMIN_CLI, CLIENT_AUTH, convert
+from cluster.helpers.users import ADMIN, ADMIN_AUTH, CLIENT_AUTH, USERS_GUIDE, convert
+from documents import commands
 
 MONITOR = "redis-ha-monitor"
 
@@ -69,7 +72,31 @@ def change_password(cluster, password, *options):
 def test_applications_cannot_administer_a_new_cluster(cluster):
     assert_applications_are_restricted(cluster)
     limit = cluster.info("n1", "memory")["maxmemory"]
-    assert cluster.node("n1").output(f"{ADMIN_CLI} CONFIG GET maxmemory").split() == ["maxmemory", limit]
+    (command,) = commands(USERS_GUIDE, "Users and permissions")
+    assert cluster.node("n1").output(command).split() == ["maxmemory", limit]
+
+
+@pytest.mark.profiles("durable")
+def test_the_guides_user_for_applications_is_saved_and_can_write(cluster):
+    cluster.discard_after_test()
+    line = user_line("app").replace("HASH", password_hash("of-app"))
+    cluster.node("n1").run("redis-ha cli", input=line.replace("user", "ACL SETUSER", 1) + "\n")
+    cluster.node("n1").run("redis-ha sync --save", timeout=120)
+    assert all("\nuser app on " in node.read(CONF) for node in cluster.lab.nodes)
+    write = ["redis-cli", "-h", cluster.address, "--user", "app", "SET", "key", "value"]
+    assert cluster.lab.client.output(write, env={"REDISCLI_AUTH": "of-app"}) == "OK"
+    wait_ok(cluster)
+
+
+@pytest.mark.profiles("durable")
+def test_no_node_promises_writes_while_the_primary_rejects_the_password(cluster):
+    cluster.discard_after_test()
+    primary = cluster.wait_healthy()
+    cluster.redis(primary, "ACL", "SETUSER", "default", "resetpass", ">another")
+    for name in cluster.names:
+        wait_finding(cluster, name, "password-rejected", on=primary, state="unknown")
+    cluster.redis(primary, "ACL", "SETUSER", "default", "resetpass", f">{cluster.password}")
+    wait_ok(cluster)
 
 
 @pytest.mark.release

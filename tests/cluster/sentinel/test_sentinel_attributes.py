@@ -55,6 +55,7 @@ def test_unreachable_sentinel_is_not_counted(cluster):
 
 
 @pytest.mark.release
+@pytest.mark.profiles("fast", "durable")
 def test_client_cannot_announce_another_primary_to_the_sentinels(cluster):
     """Anyone with Redis's password can publish a hello message on any server.
 
