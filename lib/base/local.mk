@@ -15,5 +15,6 @@ lib_librha_a_SOURCES += \
 	%D%/socket.c %D%/socket.h \
 	%D%/str.c %D%/str.h \
 	%D%/strlist.c %D%/strlist.h \
+	%D%/units.c %D%/units.h \
 	%D%/untrusted.c %D%/untrusted.h \
 	%D%/wrap.c %D%/wrap.h

@@ -5,10 +5,10 @@
 #include "lib/ocf/param.h"
 
 #include "lib/base/str.h"
+#include "lib/base/units.h"
 #include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
-#include <stdckdint.h>
 #include <string.h>
 #include <strings.h>
 
@@ -18,28 +18,18 @@
  */
 constexpr int DISPLAY_MAX = 48;
 
-/* The description of each type and, for numeric types, the accepted unit suffixes. */
+/* The description of each type and, for numeric types, of its units. */
 static const struct type {
     const char *description, *units; /* `units` is NULL for types that are not numeric. */
-    struct unit {
-        const char *name;
-        int64_t factor;
-    } unit[6]; /* Terminated by an entry without a name. */
 } types[] = {
     [PARAM_STRING] = {.description = "text without control characters"},
     [PARAM_PATH] = {.description = "an absolute path"},
     [PARAM_HOST_PORT] = {.description = "HOST:PORT or [IPV6]:PORT"},
     [PARAM_BOOLEAN] = {.description = "true or false"},
-    [PARAM_INTEGER] = {"", "", {{"", 1}}},
-    [PARAM_MS] = {" milliseconds",
-                  ", or with a unit: ms, s, m, h",
-                  {{"", 1}, {"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}}},
-    [PARAM_SECONDS] = {" seconds",
-                       ", or with a unit: s, m, h",
-                       {{"", 1}, {"s", 1}, {"m", 60}, {"h", 3600}}},
-    [PARAM_BYTES] = {" bytes",
-                     ", or with a unit: k, m, g",
-                     {{"", 1}, {"k", 1 << 10}, {"m", 1 << 20}, {"g", 1 << 30}}},
+    [PARAM_INTEGER] = {"", ""},
+    [PARAM_MS] = {" milliseconds", ", or with a unit such as s or min"},
+    [PARAM_SECONDS] = {" whole seconds", ", or with a unit such as min or h"},
+    [PARAM_BYTES] = {" bytes", ", or with a unit such as kb or mb"},
 };
 
 /* The spellings are those of crm_str_to_boolean() in Pacemaker's lib/common/strings.c. */
@@ -60,23 +50,23 @@ int parse_bool(const char *text, bool *value)
     return -EINVAL;
 }
 
+static int convert_number(const char *text, enum param_type type, int64_t *value)
+{
+    if (type == PARAM_INTEGER)
+        return parse_int64(text, INT64_MIN, INT64_MAX, value);
+    if (type == PARAM_BYTES)
+        return parse_size(text, value);
+    return parse_duration(text, type == PARAM_MS ? TIME_MS : TIME_S, value);
+}
+
 /* Parses a number with an optional unit suffix and no whitespace. Returns 0, -EINVAL or -ERANGE. */
 static int parse_number(const char *text, const struct param *param, int64_t *field)
 {
-    const struct unit *unit = types[param->type].unit;
-    size_t digits = strspn(text, "-0123456789");
-    cleanup_free char *number = xasprintf("%.*s", (int)digits, text);
-    int64_t count, total;
-    int rc = parse_int64(number, INT64_MIN, INT64_MAX, &count);
+    int64_t total;
+    int rc = convert_number(text, param->type, &total);
 
     if (rc)
         return rc;
-    while (unit->name && strcasecmp(unit->name, text + digits) != 0)
-        unit++;
-    if (!unit->name)
-        return -EINVAL;
-    if (ckd_mul(&total, count, unit->factor))
-        return -ERANGE;
 
     bool is_disabled = param->zero_disables && total == 0;
 

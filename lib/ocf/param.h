@@ -16,9 +16,9 @@ enum param_type {
     PARAM_HOST_PORT, /* const char *: see parse_host_port(). */
     PARAM_INTEGER,   /* int64_t: a decimal number. */
     PARAM_BOOLEAN,   /* bool: see parse_bool(). */
-    PARAM_MS,        /* int64_t, in milliseconds: "2000", "2000ms", "2s", "1m", "1h". */
-    PARAM_SECONDS,   /* int64_t, in seconds: "10", "10s", "1m", "1h". */
-    PARAM_BYTES,     /* int64_t, in bytes: "1048576", "1k", "1m", "1g" (powers of 1024). */
+    PARAM_MS,        /* int64_t, in milliseconds: see parse_duration(). */
+    PARAM_SECONDS,   /* int64_t, in seconds: see parse_duration(). */
+    PARAM_BYTES,     /* int64_t, in bytes: see parse_size(). */
 };
 
 /* A table ends with an entry whose name is NULL. */

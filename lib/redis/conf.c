@@ -8,6 +8,7 @@
 
 #include "lib/base/file.h"
 #include "lib/base/str.h"
+#include "lib/base/units.h"
 #include "lib/redis/conf_text.h"
 #include <ctype.h>
 #include <dirent.h>
@@ -862,22 +863,7 @@ bool redis_conf_is_passwordless(const struct redis_conf *conf)
 
 int64_t redis_conf_parse_size(const char *text)
 {
-    static const struct {
-        const char *suffix;
-        int64_t bytes;
-    } units[] = {{"", 1},        {"b", 1},        {"k", 1000},       {"kb", 1 << 10},
-                 {"m", 1000000}, {"mb", 1 << 20}, {"g", 1000000000}, {"gb", 1 << 30}};
-    char *suffix;
-    int64_t number;
+    int64_t bytes;
 
-    if (!text)
-        return 0;
-    number = strtoll(text, &suffix, 10);
-    for (size_t i = 0; i < ARRAY_SIZE(units); i++) {
-        bool is_in_range = number > 0 && number < INT64_MAX / units[i].bytes;
-
-        if (is_in_range && strcasecmp(suffix, units[i].suffix) == 0)
-            return number * units[i].bytes;
-    }
-    return 0;
+    return parse_size(text, &bytes) == 0 ? bytes : 0;
 }

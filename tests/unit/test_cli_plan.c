@@ -672,6 +672,10 @@ static void test_down_after_of_the_operator_is_kept(void **state)
     plan.has.sentinel_down_after = false;
     plan.has.down_after = "5s";
     assert_lacks(render_cluster(), " down_after");
+    plan.has.sentinel = false;
+    assert_false(plan_sets_sentinel_down_after(&plan));
+    plan.has.down_after = "1sec";
+    assert_true(plan_sets_sentinel_down_after(&plan));
 }
 
 static void test_fast_failover_is_added_to_existing_resources(void **state)

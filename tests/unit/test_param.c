@@ -71,13 +71,25 @@ static void valid_values_are_parsed(void **state)
         {"down_after", "1500ms", "1500"},
         {"down_after", "3S", "3000"},
         {"down_after", "1m", "60000"},
+        {"down_after", "2sec", "2000"},
+        {"down_after", "1000msec", "1000"},
+        {"down_after", "1MIN", "60000"},
+        {"down_after", "250000us", "250"},
+        {"down_after", "500000usec", "500"},
+        {"drain", "5min", "300"},
+        {"drain", "1hr", "3600"},
+        {"drain", "2000ms", "2"},
         {"drain", "0", "0"},
         {"drain", "30s", "30"},
         {"drain", "2m", "120"},
         {"drain", "24h", "86400"},
-        {"max_lag", "1k", "1024"},
-        {"max_lag", "2M", "2097152"},
-        {"max_lag", "3g", "3221225472"},
+        {"max_lag", "7b", "7"},
+        {"max_lag", "1k", "1000"},
+        {"max_lag", "2M", "2000000"},
+        {"max_lag", "3g", "3000000000"},
+        {"max_lag", "1kb", "1024"},
+        {"max_lag", "10mb", "10485760"},
+        {"max_lag", "3GB", "3221225472"},
         {"max_lag", "9223372036854775807", "9223372036854775807"},
         {"tls", "yes", "true"},
         {"tls", "Off", "false"},
@@ -96,9 +108,9 @@ static void valid_values_are_parsed(void **state)
     }
 }
 
-#define MS    "100 to 60000 milliseconds, or with a unit: ms, s, m, h"
-#define S     "0 to 86400 seconds, or with a unit: s, m, h"
-#define BYTES "0 bytes or more, or with a unit: k, m, g"
+#define MS    "100 to 60000 milliseconds, or with a unit such as s or min"
+#define S     "0 to 86400 whole seconds, or with a unit such as min or h"
+#define BYTES "0 bytes or more, or with a unit such as kb or mb"
 
 static void invalid_values_are_reported_and_keep_the_default(void **state)
 {

@@ -7,6 +7,7 @@
 #include "agents/cli/rules/rules.h"
 #include "agents/cli/verbs/setup/plan_layout.h"
 #include "agents/cli/verbs/setup/template.h"
+#include "lib/base/units.h"
 #include "lib/ha/redis_resource/messages/gate_status.h"
 #include "lib/ha/text/format.h"
 #include "lib/redis/conf_password.h"
@@ -209,11 +210,21 @@ bool plan_sets_down_after(const struct plan *plan)
     return plan_sets_node_down_after(plan) && !plan->has.down_after;
 }
 
+bool plan_is_same_duration(const char *a, const char *b)
+{
+    int64_t a_ms, b_ms;
+
+    if (parse_duration(a, TIME_MS, &a_ms) || parse_duration(b, TIME_MS, &b_ms))
+        return false;
+    return a_ms == b_ms;
+}
+
 bool plan_sets_sentinel_down_after(const struct plan *plan)
 {
     if (plan->has.sentinel)
         return plan_sets_down_after(plan) && !plan->has.sentinel_down_after;
-    return plan_sets_down_after(plan) || str_eq(plan->has.down_after, PLAN_DOWN_AFTER);
+    return plan_sets_down_after(plan) ||
+           plan_is_same_duration(plan->has.down_after, PLAN_DOWN_AFTER);
 }
 
 const char *plan_synchronous_obstacle(const struct plan *plan)

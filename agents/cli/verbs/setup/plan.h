@@ -190,6 +190,8 @@ bool plan_sets_node_down_after(const struct plan *plan);
 /* These do the same for down_after, of Redis and of Sentinel. An operator's value is kept. */
 bool plan_sets_down_after(const struct plan *plan);
 bool plan_sets_sentinel_down_after(const struct plan *plan);
+/* Returns true if two values of a parameter in milliseconds are valid and equal, as 1000 and 1s. */
+bool plan_is_same_duration(const char *a, const char *b);
 /* Returns why synchronous mode would not work in this cluster, or NULL. */
 const char *plan_synchronous_obstacle(const struct plan *plan);
 /* Returns true if the new or existing Redis resource is to get synchronous=true. */

@@ -327,12 +327,10 @@ static void survey_proxies(struct plan *plan, const struct cluster_status *cib)
 static void survey_node_down_after(struct plan *plan, const struct cluster_status *cib)
 {
     const char *redis = plan->redis.primitive;
+    const char *node_down_after = pacemaker_param(cib, redis, "node_down_after");
 
     plan->has.node_down_after =
-        cluster_status_has(cib,
-                           CONFIGURATION "//primitive[@id='%s']/param[@name='node_down_after' "
-                                         "and @value!='0' and @value!='']",
-                           redis);
+        !str_is_empty(node_down_after) && !plan_is_same_duration(node_down_after, "0");
     plan->has.down_after = pacemaker_param(cib, redis, "down_after");
     plan->has.sentinel_down_after = pacemaker_param(cib, plan->sentinel.primitive, "down_after");
     plan->has.endpoint_on_primary = cluster_status_has(cib, "(%s)[param/@name='ip']",

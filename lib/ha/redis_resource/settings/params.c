@@ -181,7 +181,8 @@ const struct param redis_param_table[] = {
         .longdesc = "The maximum number of bytes by which a replica may lag behind the last offset "
                     "that the primary reported and still be promoted. If even the most up-to-date "
                     "replica exceeds this limit, no server is promoted automatically, and writes "
-                    "remain unavailable. The value 0 disables the limit.",
+                    "remain unavailable. The value 0 disables the limit. As in redis.conf, 1k is "
+                    "1000 bytes and 1kb is 1024.",
     },
     {
         .name = "early_promotion",
