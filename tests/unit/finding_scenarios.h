@@ -1075,6 +1075,13 @@ static void report_reason(const char *name, char *reason)
       differ(n3, REPORT_GROUP_SETTINGS, "maxmemory is 1 instead of 2")) \
     X(user_only_on_replica, DEGRADED, "primary-lacks-config node=n3", \
       differ(n3, REPORT_GROUP_SURPLUS, "user app is not on the primary")) \
+    X(settings_differ_both_ways, DEGRADED, "replica-settings-differ node=n3 has_surplus=yes " \
+      "'differences=maxclients is 1 instead of 2; maxmemory is 0 instead of 2'", \
+      differ(n3, REPORT_GROUP_SETTINGS, "maxclients is 1 instead of 2"); \
+      differ(n3, REPORT_GROUP_SURPLUS, "maxmemory is 0 instead of 2")) \
+    X(users_differ_both_ways, DEGRADED, "replica-users-differ node=n3 has_surplus=yes", \
+      differ(n3, REPORT_GROUP_USERS, "user new is missing"); \
+      differ(n3, REPORT_GROUP_SURPLUS, "user app is not on the primary")) \
     X(user_lost_in_failover, DEGRADED, "users-lost node=n2", \
       differ(n2, REPORT_GROUP_USERS, "user app is missing")) \
     X(result_from_before_a_switchover, OK, "", add_promotion(REDIS_CAUSE_MOVED, 2001, 0, 0); \

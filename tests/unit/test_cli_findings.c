@@ -422,6 +422,24 @@ static void the_status_fits_one_screen_and_begins_with_a_cause(void **unused)
     }
 }
 
+static void settings_differ_on_two_replicas(void)
+{
+    differ(n1, REPORT_GROUP_SETTINGS, "maxmemory is 1 instead of 2");
+    differ(n3, REPORT_GROUP_SETTINGS, "maxmemory is 1 instead of 2");
+}
+
+static void a_condition_about_two_nodes_names_either(void **unused)
+{
+    struct group group;
+
+    evaluate(settings_differ_on_two_replicas);
+    assert_true(group_of(&view, findings.first, &group));
+    assert_string_equal(group_text(&group, "If {node} is right, or if {node} won. On {node}."),
+                        "If n1 or n3 is right, or if n1 or n3 won. On n1 and n3.");
+    assert_string_equal(group_text(&group, "A switchover to {node} waits until {node} is up."),
+                        "A switchover to n1 or n3 waits until each of n1 and n3 is up.");
+}
+
 static void one_cause_on_two_nodes_is_one_finding(void **unused)
 {
     evaluate(two_not_set_up);
@@ -771,6 +789,7 @@ int main(void)
         cmocka_unit_test(causes_name_known_symptoms_without_a_circle),
         cmocka_unit_test(the_status_fits_one_screen_and_begins_with_a_cause),
         cmocka_unit_test(one_cause_on_two_nodes_is_one_finding),
+        cmocka_unit_test(a_condition_about_two_nodes_names_either),
         cmocka_unit_test(a_cause_on_one_node_does_not_hide_a_fault_of_another),
         cmocka_unit_test(only_a_majority_in_standby_explains_a_sentinel_without_quorum),
         cmocka_unit_test(the_reference_shows_each_form_of_a_template),

@@ -5,10 +5,9 @@
  */
 #include "agents/cli/render/render.h"
 
-#include <ctype.h>
 #include <string.h>
 
-#define EACH_OF "each of " /* This keeps a sentence about one node grammatical for several. */
+#define NODES_MARK "<nodes>" /* It stands for the nodes of a group while a text is filled in. */
 
 /* Returns a copy of the finding that names another node. The caller clears its arguments. */
 static struct finding with_node(const struct finding *finding, const char *node)
@@ -71,7 +70,8 @@ bool group_of(const struct view *view, const struct finding *finding, struct gro
     cleanup_strlist struct strlist nodes = {}, symptoms = {};
     const char *texts;
 
-    *group = (struct group){{finding}, 1, finding_arg(finding, "node"), ""};
+    *group = (struct group){
+        .members = {finding}, .count = 1, .nodes = finding_arg(finding, "node"), .symptoms = ""};
     if (view->shows_all)
         return true;
     if (is_folded(finding))
@@ -96,35 +96,47 @@ bool group_of(const struct view *view, const struct finding *finding, struct gro
     if (nodes.count)
         qsort(nodes.item, nodes.count, sizeof(*nodes.item), compare_names);
     group->nodes = format_list(&nodes);
+    group->any_node = text_own(strlist_join((const char *const *)nodes.item, ", ", " or "));
     group->symptoms = format_list(&symptoms);
     return true;
 }
 
-/* Drops EACH_OF after "on", where it is not needed, and capitalizes it at a sentence's start. */
-static const char *polish(char *text)
+static bool ends_with(const char *text, const char *suffix)
 {
-    for (char *found = text; (found = strstr(found, EACH_OF)); found++) {
-        size_t before = (size_t)(found - text);
+    size_t length = strlen(text);
 
-        if (before == 0 || (before >= 2 && str_starts(found - 2, ". ")))
-            *found = (char)toupper(*found);
-        else if (before >= 3 && !strncasecmp(found - 3, "on ", 3))
-            memmove(found, found + strlen(EACH_OF), strlen(found + strlen(EACH_OF)) + 1);
-    }
-    return text_own(text);
+    return length >= strlen(suffix) && !strcasecmp(text + length - strlen(suffix), suffix);
+}
+
+/* Names several nodes so that a sentence about one node stays grammatical after `before`. */
+static const char *name_nodes(const struct group *group, const char *before)
+{
+    const char *words = text_format(" %s", before);
+
+    if (!*before || ends_with(words, ". "))
+        return text_format("Each of %s", group->nodes);
+    if (ends_with(words, " on "))
+        return group->nodes;
+    if (ends_with(words, " if ") || ends_with(words, " before ") || ends_with(words, "over to "))
+        return group->any_node;
+    return text_format("each of %s", group->nodes);
 }
 
 const char *group_text(const struct group *group, const char *template)
 {
+    const char *text = "", *rest;
     struct finding copy;
-    const char *text;
 
     if (str_eq(group->nodes, finding_arg(group->members[0], "node")))
         return fill_text(group->members[0], template);
-    copy = with_node(group->members[0], text_format(EACH_OF "%s", group->nodes));
-    text = polish(xstrdup(fill_text(&copy, template)));
+    copy = with_node(group->members[0], NODES_MARK);
+    rest = fill_text(&copy, template);
     strlist_clear(&copy.args);
-    return text;
+    for (const char *mark; (mark = strstr(rest, NODES_MARK)); rest = mark + strlen(NODES_MARK)) {
+        text = text_format("%s%.*s", text, (int)(mark - rest), rest);
+        text = text_format("%s%s", text, name_nodes(group, text));
+    }
+    return text_format("%s%s", text, rest);
 }
 
 const char *group_step_text(const struct group *group, const struct finding_step *step)

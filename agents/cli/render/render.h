@@ -63,6 +63,7 @@ struct group {
     size_t count;
     const char *nodes;    /* As in "n1, n2 and n3"; empty for a finding about the cluster. */
     const char *symptoms; /* Their IDs in the same form, or "". */
+    const char *any_node; /* As in "n1, n2 or n3", if there are several. */
 };
 
 /* Returns false if `finding` is shown as part of another group, and otherwise fills in its own. */

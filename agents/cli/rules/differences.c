@@ -14,6 +14,29 @@ static void report_group(const struct facts_node *node, enum report_group group,
         findings_add(findings, id, node->name, "differences", found->text);
 }
 
+/*
+ * Reports the users and settings of a replica. If it both lacks some and has others that the
+ * primary lacks, one finding has all of them, because two would advise copying in both directions.
+ */
+static void report_configuration(const struct facts_node *node, struct findings *findings)
+{
+    const struct report_differences *groups = node->redis.comparison.groups;
+    bool lacks_settings = groups[REPORT_GROUP_SETTINGS].count > 0;
+    enum report_group last = lacks_settings ? REPORT_GROUP_SETTINGS : REPORT_GROUP_USERS;
+    enum finding_id id =
+        lacks_settings ? FINDING_REPLICA_SETTINGS_DIFFER : FINDING_REPLICA_USERS_DIFFER;
+
+    if (lacks_settings)
+        report_group(node, REPORT_GROUP_USERS, FINDING_REPLICA_USERS_DIFFER, findings);
+    if (!groups[last].count)
+        report_group(node, REPORT_GROUP_SURPLUS, FINDING_PRIMARY_LACKS_CONFIG, findings);
+    else if (!groups[REPORT_GROUP_SURPLUS].count)
+        report_group(node, last, id, findings);
+    else
+        findings_add(findings, id, node->name, "has_surplus", "yes", "differences",
+                     text_format("%s; %s", groups[last].text, groups[REPORT_GROUP_SURPLUS].text));
+}
+
 void rule_differences(const struct facts *facts, const struct facts_node *node,
                       struct findings *findings)
 {
@@ -28,9 +51,7 @@ void rule_differences(const struct facts *facts, const struct facts_node *node,
     if (node->redis.comparison.has_rejected_writes && report_has_dataset(&node->redis))
         findings_add(findings, FINDING_REPLICA_REJECTED_WRITES, node->name);
     report_group(node, REPORT_GROUP_MODULES, FINDING_REPLICA_MODULE_MISSING, findings);
-    report_group(node, REPORT_GROUP_USERS, FINDING_REPLICA_USERS_DIFFER, findings);
-    report_group(node, REPORT_GROUP_SETTINGS, FINDING_REPLICA_SETTINGS_DIFFER, findings);
-    report_group(node, REPORT_GROUP_SURPLUS, FINDING_PRIMARY_LACKS_CONFIG, findings);
+    report_configuration(node, findings);
 }
 
 /* Returns the parts that were not compared. A replica that has just connected gets some time. */

@@ -70,6 +70,7 @@ static const struct {
     {"has_no_host", "if all nodes that run HAProxy are lost", "otherwise"},
     {"has_no_vote", "if it has no vote", nullptr},
     {"has_other_config", "if its redis.conf lacks them too", nullptr},
+    {"has_surplus", "if the primary lacks something too", nullptr},
     {"holders", "if a replica still has keys", nullptr},
     {"interval", "if the resource is degraded", nullptr},
     {"is_accident", "unless an operator chose the primary", nullptr},
