@@ -359,6 +359,8 @@ struct reader {
     char *place;                  /* "FILE line NUMBER" of its first use. */
     bool is_after_include;        /* No file has been opened since the last `include` ended. */
     bool has_added_save_points;   /* There was a `save` line while that was false. */
+    redis_conf_line_fn *visit;    /* See redis_conf_walk(). It may be NULL. */
+    void *data;
 };
 
 static int read_file(struct reader *reader, const char *path, const struct source *parent,
@@ -688,6 +690,9 @@ static int read_line(struct reader *reader, const char *line, const struct sourc
         add_to_outline(reader->conf, &tokens);
     if (tokens.count == 2 && token_is(tokens.item[0], "include"))
         return include(reader, tokens.item[1], source);
+    if (reader->visit)
+        reader->visit(&(struct redis_conf_directive){source->path, source->line, &tokens},
+                      reader->data);
     if (tokens.count == 2 && token_is(tokens.item[0], "dir"))
         change_directory(reader->conf, tokens.item[1]);
     return reader_add(reader, source, &tokens);
@@ -771,6 +776,17 @@ int redis_conf_read(const char *path, const struct privileges *privileges, struc
         redis_conf_free(&reader.conf);
     *conf = reader.conf;
     *problem = reader.problem;
+    return rc;
+}
+
+int redis_conf_walk(const char *path, const struct privileges *privileges,
+                    redis_conf_line_fn *visit, void *data)
+{
+    struct reader reader = {.visit = visit, .data = data};
+    int rc = read_all(&reader, path, privileges);
+
+    redis_conf_free(&reader.conf);
+    free(reader.problem);
     return rc;
 }
 

@@ -51,6 +51,21 @@ char *redis_conf_file_of(const char *path, const struct privileges *privileges, 
 char *redis_conf_place_of(const char *path, const struct privileges *privileges,
                           const char *directive);
 
+/* A directive, or a line of the ACL file. It is valid only during the call. */
+struct redis_conf_directive {
+    const char *path;
+    int number;
+    const struct strlist *words; /* There is at least one. */
+};
+typedef void redis_conf_line_fn(const struct redis_conf_directive *line, void *data);
+
+/*
+ * Calls `visit` for each line in the order in which the server reads them, with each `include`
+ * replaced by its lines. `privileges` and the result are as for redis_conf_read().
+ */
+[[nodiscard]] int redis_conf_walk(const char *path, const struct privileges *privileges,
+                                  redis_conf_line_fn *visit, void *data);
+
 /*
  * Returns the first argument of the last line with this key. Returns NULL if the key is unset or
  * set to "", which is the same to the server, or if `conf` is NULL. `conf` owns the result. Keys

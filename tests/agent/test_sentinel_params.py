@@ -70,6 +70,14 @@ def test_config_rejected_by_sentinel(sentinel, directory):
     assert sentinel.agent.recorded_pid() is None
 
 
+def test_rejected_line_of_an_included_file_is_reported_with_that_file(sentinel, directory):
+    config, more = directory / "sentinel.conf", directory / "more.conf"
+    config.write_text(f"# Ours\n\nport {sentinel.port}\ninclude {more}\nloglevel notice\n")
+    more.write_text("# Theirs\nprotected-mode hush-hush\n")
+    result = sentinel.agent.must("start", ocf.ERR_ARGS, config=config)
+    assert f"{more} line 2" in result.reason and "hush-hush" not in result.log
+
+
 def test_port_of_another_program(sentinel, spawn, directory, until):
     """A Redis server on Sentinel's port is reported, and is not stopped."""
     spawn("redis-server", "--port", sentinel.port, "--dir", directory, "--save", "")

@@ -52,6 +52,26 @@ def test_saved_state_in_config_is_ignored(sentinel, agent, port, redis_port, red
         assert "role:master" in send_command(server, "INFO", "replication")
 
 
+def test_included_files_are_treated_like_the_config(sentinel, redis_port, redis_id, directory):
+    primary, other = redis_port(), redis_port()
+    simulate_redis(redis_id, primary)
+    (directory / "a.inc").write_text("sentinel monitor mymaster 127.0.0.1 7 2\nsentinel config-epoch mymaster 7\n")
+    (directory / "b.inc").write_text(f"user default on nopass +@all\nsentinel monitor other 127.0.0.1 {other} 1")
+    start_with_config(sentinel, directory, f"port {sentinel.port}\ninclude {directory}/*.inc\n")
+    assert (sentinel.primary_port(), sentinel.primary_port("other")) == (primary, other)
+    assert sentinel.master()["config-epoch"] == "0"
+
+
+def test_users_of_an_aclfile_can_log_in(sentinel, redis_port, redis_id, directory):
+    simulate_redis(redis_id, redis_port())
+    users, password = directory / "users.acl", """it's"\\n"""
+    text = f"user default on nopass ~* &* +@all\nuser app on >{password}  +ping\n"
+    users.write_text(text)
+    start_with_config(sentinel, directory, f"port {sentinel.port}\naclfile {users}\n")
+    assert send_command(sentinel.port, "PING", user="app", password=password) == "PONG"
+    assert sentinel.monitored_names() == {"mymaster"} and users.read_text() == text
+
+
 def test_a_config_is_read_at_each_start(sentinel, redis_port, redis_id, directory):
     """An additional primary keeps the file's settings, while the parameters apply to master_name."""
     primary, other = redis_port(), redis_port()

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Generates sentinel.conf before each start. The lines of the `config` file come first and the
- * agent's lines last, so that the agent's take precedence. State that another Sentinel saved in
- * that file is omitted: its ID, its epochs, and addresses that may have been reassigned since. An
- * omitted line is replaced by an empty one, so that the line numbers in Sentinel's error messages
- * match the `config` file.
+ * agent's lines last, so that the agent's take precedence. The files that it includes are copied
+ * too, and so is its `aclfile`, which Sentinel would not accept beside the agent's users. State
+ * that another Sentinel has saved is omitted: its ID, its epochs, and addresses that may have been
+ * reassigned since. An omitted line is replaced by an empty one, so that the line numbers in
+ * Sentinel's error messages can be traced back.
  */
 #include "agents/sentinel/server/sentinel.h"
 
 #include "config.h"
 #include "lib/base/file.h"
 #include "lib/ha/resource/address.h"
-#include "lib/redis/conf_text.h"
 #include "lib/redis/tls.h"
 #include <errno.h>
 #include <string.h>
@@ -80,6 +80,8 @@ static bool is_omitted(const struct strlist *line, const struct sentinel_server 
     if (line->count < 2)
         return false;
     directive = line->item[1];
+    if (strcasecmp(line->item[0], "aclfile") == 0)
+        return true;
     if (strcasecmp(line->item[0], "user") == 0)
         return is_managed_user(directive);
     if (strcasecmp(line->item[0], "sentinel") != 0)
@@ -94,22 +96,24 @@ static bool is_omitted(const struct strlist *line, const struct sentinel_server 
     return redis->credentials.password && strncasecmp(directive, "auth-", strlen("auth-")) == 0;
 }
 
-/* Copies the `config` file, which is read with Sentinel's privileges. Returns 0 or -errno. */
-static int copy_config(const struct sentinel_server *server, const struct sentinel_redis *redis,
-                       FILE *out)
+struct copy {
+    const struct sentinel_server *server;
+    const struct sentinel_redis *redis;
+    FILE *out;
+};
+
+/* The words are quoted again, because those of an ACL file follow other rules. */
+static void copy_line(const struct redis_conf_directive *line, void *data)
 {
-    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
-    cleanup_free char *text = nullptr;
-    int rc = redis_conf_read_text(server->params->config, CONFIG_FILE_MAX, &text, nullptr);
-    char *rest = text, *line;
+    const struct copy *copy = data;
+    size_t count = is_omitted(line->words, copy->server, copy->redis) ? 0 : line->words->count;
 
-    while ((line = strsep(&rest, "\n"))) {
-        cleanup_strlist struct strlist tokens = {};
+    for (size_t i = 0; i < count; i++) {
+        cleanup_secret char *quoted = redis_conf_quote(line->words->item[i]);
 
-        redis_conf_split_line(line, &tokens);
-        fprintf(out, "%s\n", is_omitted(&tokens, server, redis) ? "" : line);
+        fprintf(copy->out, "%s%s", i ? " " : "", quoted);
     }
-    return rc;
+    fputc('\n', copy->out);
 }
 
 /* ---- the agent's lines ---- */
@@ -277,7 +281,8 @@ static int generate_config(const struct sentinel_server *server, const struct se
     int rc = 0;
 
     if (config)
-        rc = copy_config(server, redis, out);
+        rc = redis_conf_walk(server->params->config, &server->privileges, copy_line,
+                             &(struct copy){server, redis, out});
     if (!rc)
         write_managed_settings(server, redis, config, out);
     xclose_memstream(out);

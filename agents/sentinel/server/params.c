@@ -22,7 +22,8 @@ const struct param sentinel_param_table[] = {
         .offset = OFFSET(config),
         .shortdesc = "Optional sentinel.conf with additional settings",
         .longdesc =
-            "Path of a sentinel.conf that is read at every start and never modified. Use it for "
+            "Path of a sentinel.conf that is read at every start, with its includes and its "
+            "aclfile, and never modified. Use it for "
             "settings that have no parameter, and to monitor additional primaries. An additional "
             "primary that belongs to a Redis resource in this cluster also receives that "
             "resource's promotions. Sentinels outside the cluster must not monitor these "

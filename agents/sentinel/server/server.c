@@ -13,6 +13,7 @@
 #include "lib/process/run.h"
 #include "lib/redis/log_line.h"
 #include <errno.h>
+#include <inttypes.h>
 #include <signal.h>
 #include <string.h>
 #include <unistd.h>
@@ -188,6 +189,29 @@ static int wait_until_ready(const struct sentinel_server *server, struct redis_c
     return -ETIMEDOUT;
 }
 
+struct search {
+    int64_t lines_left;
+    char *place;
+};
+
+static void count_line(const struct redis_conf_directive *line, void *data)
+{
+    struct search *search = data;
+
+    if (--search->lines_left == 0)
+        search->place = xasprintf("%s line %d", line->path, line->number);
+}
+
+/* Returns "FILE line NUMBER" for the origin of a line that file.c wrote. The caller frees it. */
+static char *find_origin(const struct sentinel_server *server, int64_t number)
+{
+    struct search search = {.lines_left = number};
+
+    if (server->params->config)
+        (void)redis_conf_walk(server->params->config, &server->privileges, count_line, &search);
+    return search.place ? search.place : xasprintf("%s line %" PRId64, server->conf_path, number);
+}
+
 /*
  * Sets the exit reason for a failed start. The last line of Sentinel's output explains why it
  * exited. For a configuration error, it first prints "at line 3" and the offending line, which is
@@ -203,9 +227,12 @@ static enum ocf_exit report_failed_launch(const struct sentinel_server *server, 
     struct redis_log_line entry = redis_log_line_parse(line);
     const char *last = entry.level == REDIS_LOG_NOTICE ? "" : entry.message;
 
-    if (rc == -ESRCH && position)
-        return ocf_fail(OCF_ERR_ARGS, "%s (Sentinel's configuration, %s; log: %s)", last, position,
-                        server->log_path);
+    if (rc == -ESRCH && position) {
+        cleanup_free char *place =
+            find_origin(server, parse_leading(position + strlen("at line "), INT32_MAX));
+
+        return ocf_fail(OCF_ERR_ARGS, "%s: %s (log: %s)", place, last, server->log_path);
+    }
     if (rc == -ESRCH)
         return ocf_fail(OCF_ERR_GENERIC, "Sentinel exited: %s%s (log: %s)",
                         *last ? last : "it has logged no error", *last ? "" : server_audit_hint(),
