@@ -170,6 +170,11 @@ int credentials_read(const char *path, struct credentials *out, char **problem)
     if (fd < 0)
         return fd;
     rc = file_read(fd_path, CREDENTIALS_TEXT_MAX, &text);
+    if (rc == -EFBIG) {
+        *problem =
+            xasprintf("auth_file: %s is larger than %d KiB", path, CREDENTIALS_TEXT_MAX / 1024);
+        return rc;
+    }
     if (rc)
         return report_unreadable(path, rc, problem);
     rc = parse_lines(text, path, out, problem);

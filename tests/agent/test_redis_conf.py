@@ -57,6 +57,35 @@ def test_misspelled_directive_is_reported_without_its_value(redis):
     assert "hunter2" not in refused(one, f"config: {more} line 2: Bad directive").log
 
 
+@pytest.mark.parametrize("name, mode, code", [("log", 0o644, ocf.ERR_ARGS), ("dump.rdb", 0o600, ocf.ERR_GENERIC)])
+def test_file_that_belongs_to_root_is_named(redis, name, mode, code):
+    """A server that root has run by hand leaves such files behind."""
+    one = redis()
+    one.must("start")
+    one.call("SAVE")
+    one.must("stop")
+    path = one.directory / name
+    shutil.chown(path, "root", "root")
+    path.chmod(mode)
+    refused(one, f'"{path}"', f"user {SERVER} cannot", code=code)
+
+
+def test_relative_dir_is_explained(redis):
+    """The redis.conf of Redis's source archive has this line."""
+    one = redis()
+    one.config.write_text(one.config.read_text().replace(f"dir {one.directory}", "dir ./"))
+    refused(one, '"./"', "starts in /", "expected an absolute path")
+
+
+def test_auth_file_beyond_the_limit_is_refused(redis):
+    one = redis()
+    auth = one.directory.parent / "auth"
+    auth.write_text("# " + "x" * 256 * 1024 + "\n")
+    auth.chmod(0o600)
+    one.agent.params.update(auth_file=auth)
+    refused(one, auth, "256 KiB")
+
+
 def test_startup_error_from_the_log_is_reported(redis):
     refused(redis("bind 192.0.2.55"), "192.0.2.55", "Cannot assign", code=ocf.ERR_GENERIC)
     refused(redis("loadmodule /nowhere.so"), "/nowhere.so", "No such file", code=ocf.ERR_GENERIC)

@@ -223,6 +223,30 @@ char *redis_corruption_advice(const struct redis_server *server)
     return format_corruption_advice(server, cause);
 }
 
+/*
+ * Redis names neither its log nor its RDB file if it is denied access. Returns an exit reason that
+ * does, if the user indeed lacks the permission, or NULL. The caller frees it.
+ */
+static char *describe_denied_file(const struct redis_server *server, const char *cause)
+{
+    const char *user = server_user(server->params->user, server->binary);
+    cleanup_free char *path = nullptr;
+
+    if (!cause || !strstr(cause, strerror(EACCES)))
+        return nullptr;
+
+    bool is_log = strstr(cause, "open the log file");
+
+    if (is_log)
+        path = redis_conf_path(server->conf, "logfile");
+    else if (strstr(cause, "loading the DB"))
+        path = find_damaged_path(server, cause);
+    if (!path || server_user_access(user, path, is_log ? W_OK : R_OK) != -EACCES)
+        return nullptr;
+    return xasprintf("user %s cannot %s \"%s\"; expected it to own that file", user,
+                     is_log ? "write to its log" : "read", path);
+}
+
 /* Sets the exit reason for a server that exited at startup. Pacemaker shows its first 128 bytes. */
 static enum ocf_exit report_startup_exit(const struct redis_server *server, off_t log_end)
 {
@@ -230,8 +254,11 @@ static enum ocf_exit report_startup_exit(const struct redis_server *server, off_
     cleanup_free char *cause = find_exit_cause(server, log_end, &in_config);
     cleanup_free char *advice = format_corruption_advice(server, cause);
     cleanup_free char *log = redis_conf_path(server->conf, "logfile");
+    cleanup_free char *denial = describe_denied_file(server, cause);
 
     server_remove_record(server->context);
+    if (denial)
+        return ocf_fail(in_config ? OCF_ERR_ARGS : OCF_ERR_GENERIC, "%s", denial);
     if (in_config)
         return ocf_fail(OCF_ERR_ARGS, "config: %s", cause);
     if (advice)

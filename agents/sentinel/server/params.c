@@ -116,7 +116,8 @@ const struct param sentinel_param_table[] = {
         .default_description = "none; the Redis resource's credentials are used",
         .shortdesc = "File with user names and passwords",
         .longdesc =
-            "Path of a credentials file, which must be owned by root and have mode 0600. "
+            "Path of a credentials file, which must be owned by root, and have mode 0600 and at "
+            "most 256 KiB. "
             "The lines `username X` and `password Y` set the credentials that Sentinel "
             "uses to connect to Redis; without them, those of the Redis resource are used. "
             "A line `monitor_password Y` overrides both, and selects the user "

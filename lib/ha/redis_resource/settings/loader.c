@@ -313,15 +313,21 @@ static enum ocf_exit validate_paths(const struct redis_server *server, const cha
 {
     cleanup_free char *fifo = find_fifo(server);
     const char *dir = redis_conf_data_dir(server->conf);
+    const char *written = redis_conf_value(server->conf, "dir");
 
     if (fifo)
         return ocf_fail(OCF_ERR_ARGS, "config: \"%s\" is a FIFO or a terminal; expected a file",
                         fifo);
-    if (needs_data_dir(server) && server_user_access(user, dir, W_OK | X_OK) == -EACCES)
+    if (!needs_data_dir(server) || server_user_access(user, dir, W_OK | X_OK) != -EACCES)
+        return OCF_SUCCESS;
+    if (!str_starts(written, "/"))
         return ocf_fail(OCF_ERR_ARGS,
-                        "config: dir: user %s cannot write to \"%s\"; expected it to own that",
-                        user, dir);
-    return OCF_SUCCESS;
+                        "config: dir: user %s cannot write to \"%s\" (the server starts in /); "
+                        "expected an absolute path",
+                        user, written ? written : "./");
+    return ocf_fail(OCF_ERR_ARGS,
+                    "config: dir: user %s cannot write to \"%s\"; expected it to own that", user,
+                    dir);
 }
 
 /* If the version is unknown, the server will judge its files itself. */

@@ -72,7 +72,8 @@ const struct param redis_param_table[] = {
         .shortdesc = "Credentials file",
         .longdesc =
             "Full path of a file with the credentials for the agent and for replication. The file "
-            "must be owned by root and have mode 0600. It may contain the lines `username X`, "
+            "must be owned by root, and have mode 0600 and at most 256 KiB. It may contain the "
+            "lines `username X`, "
             "`password Y`, `replication_username X` and `replication_password Y`. For those that "
             "it lacks, or without such a file, the agent uses requirepass, `user default`, "
             "masteruser and masterauth from the configuration file.\n\nThe following lines for "
