@@ -3,7 +3,7 @@
  * Tests that an exit reason keeps the location and cause of an HAProxy alert, but no configuration
  * values. The samples come from HAProxy 2.6.
  */
-#include "agents/haproxy/server/configuration.h"
+#include "agents/haproxy/server/alert.h"
 
 #include "lib/base/memory.h"
 #include <setjmp.h>

@@ -5,18 +5,20 @@
  */
 #include "agents/haproxy/server/configuration.h"
 
+#include "agents/haproxy/server/alert.h"
 #include "agents/haproxy/server/backends.h"
 #include "agents/haproxy/server/instance.h"
 #include "agents/haproxy/server/preamble.h"
+#include "agents/haproxy/server/variables.h"
 #include "lib/base/file.h"
 #include "lib/base/str.h"
 #include "lib/ha/routing/haproxy_files.h"
 #include "lib/process/run.h"
-#include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 
 void haproxy_command_line(const struct haproxy_server *server, const char *mode,
                           const char *preamble, const char *backends, struct strlist *argv)
@@ -54,6 +56,21 @@ static int list_all_files(const struct haproxy_params *params, struct strlist *f
     return list_files("extra_config", params->extra_config, files, problem);
 }
 
+/* Returns 0, or -EFBIG with *problem set if the agent could not inspect one of the files. */
+static int check_sizes(const struct strlist *files, char **problem)
+{
+    for (size_t i = 0; i < files->count; i++) {
+        struct stat status;
+
+        if (stat(files->item[i], &status) == 0 && status.st_size > (off_t)HAPROXY_FILE_LIMIT) {
+            *problem = xasprintf("%s is larger than %d MiB; split it into several files",
+                                 files->item[i], HAPROXY_FILE_LIMIT >> 20);
+            return -EFBIG;
+        }
+    }
+    return 0;
+}
+
 char *haproxy_config_checksum(const struct haproxy_params *params)
 {
     cleanup_strlist struct strlist files = {};
@@ -65,8 +82,10 @@ char *haproxy_config_checksum(const struct haproxy_params *params)
         cleanup_free char *text = nullptr;
 
         rc = file_read(files.item[i], HAPROXY_FILE_LIMIT, &text);
+        if (rc == -EFBIG) /* Such a file is never loaded, so it counts as a change. */
+            rc = 0;
         if (!rc)
-            hash = str_hash(str_hash(hash, files.item[i]), text);
+            hash = str_hash(str_hash(hash, files.item[i]), text ? text : "too large");
     }
     return rc ? nullptr : xasprintf("%016" PRIx64, hash);
 }
@@ -81,17 +100,6 @@ bool haproxy_config_has_changed(const struct haproxy_server *server)
 }
 
 /* ---- lines ---- */
-
-/* Searches all of the user's files like haproxy_search_files(), or says why they are not found. */
-static char *search_lines(const struct haproxy_params *params, haproxy_line_fn fn, void *data)
-{
-    cleanup_strlist struct strlist files = {};
-    char *problem = nullptr;
-
-    if (list_all_files(params, &files, &problem))
-        return problem;
-    return haproxy_search_files(&files, fn, data);
-}
 
 void haproxy_config_sections(const struct haproxy_params *params, struct haproxy_sections *sections)
 {
@@ -158,94 +166,14 @@ static char *make_directory(const struct strlist *line, void *data)
 
 void haproxy_create_run_directories(const struct haproxy_params *params)
 {
-    free(search_lines(params, make_directory, nullptr));
-}
+    cleanup_strlist struct strlist files = {};
+    cleanup_free char *problem = nullptr;
 
-/*
- * Reports a `bind` line that uses an unset variable. `data` lists the variables that are set, and a
- * setenv line adds to it. HAProxy itself sets those that begin with HAPROXY_.
- */
-static char *find_unset_variable(const struct strlist *line, void *data)
-{
-    char *const *token = line->item;
-    struct strlist *variables = data;
-
-    if (line->count < 2)
-        return nullptr;
-    if (str_eq(token[0], "setenv") || str_eq(token[0], "presetenv"))
-        strlist_assign(variables, xasprintf("%s=", token[1]));
-    if (!str_eq(token[0], "bind"))
-        return nullptr;
-    for (const char *at = token[1]; (at = strchr(at, '$'));) {
-        size_t length = 0;
-
-        at += at[1] == '{' ? 2 : 1;
-        while (isalnum((unsigned char)at[length]) || at[length] == '_')
-            length++;
-        cleanup_free char *name = xstrndup(at, length);
-        bool has_default = at[length] == '-';
-
-        if (!*name || has_default || str_starts(name, "HAPROXY_"))
-            continue;
-        if (!strlist_lookup(variables, name))
-            return xasprintf("%s is not set in environment; this line would bind all addresses",
-                             name);
-    }
-    return nullptr;
+    if (list_all_files(params, &files, &problem) == 0)
+        free(haproxy_search_files(&files, make_directory, nullptr));
 }
 
 /* ---- validation by HAProxy ---- */
-
-/*
- * Extracts the message from "[ALERT] (123) : config : parsing [FILE:LINE] : ...". HAProxy quotes
- * parts of the rejected line, which may contain a password, as in `tcp-check send AUTH PASSWORD`.
- * So the message is truncated at the first quote, unless it names a certificate file.
- */
-static char *alert_text(const char *line)
-{
-    const char *text = strstr(line, ") : ");
-    const char *key_mismatch = strstr(line, "inconsistencies between private key and certificate");
-    size_t length, shown;
-
-    if (key_mismatch)
-        return xasprintf("%.*s", (int)strcspn(key_mismatch, "\r\n\"<`"), key_mismatch);
-    text = text ? text + strlen(") : ") : line;
-    if (str_starts(text, "config : "))
-        text += strlen("config : ");
-    length = strcspn(text, "\r\n");
-    shown = strcspn(text, "\r\n'\"<`");
-    return xasprintf("%.*s%s", (int)shown, text, shown < length ? "(see haproxy -c)" : "");
-}
-
-/* HAProxy's alert does not say which warning has made it refuse a file with `zero-warning`. */
-static char *describe_fatal_warning(const char *output)
-{
-    const char *warning = strstr(output, "[WARNING]");
-    cleanup_free char *text = alert_text(warning ? warning : "see haproxy -c");
-
-    return xasprintf("zero-warning: %s", text);
-}
-
-char *haproxy_alert(const char *output, pid_t pid)
-{
-    for (const char *line = output; line && *line; line = strchr(line, '\n')) {
-        cleanup_free char *text = nullptr;
-        const char *parenthesis;
-
-        line += strspn(line, "\n");
-        parenthesis = str_starts(line, "[ALERT]") ? strchr(line, '(') : nullptr;
-        if (!parenthesis)
-            continue;
-        if (pid && strtol(parenthesis + 1, nullptr, 10) != pid)
-            continue;
-        text = alert_text(line);
-        if (str_starts(text, "Some warnings were found"))
-            return describe_fatal_warning(output);
-        if (!strstr(text, "Continuing.") && !strstr(text, " in logger #")) /* These are harmless. */
-            return steal_pointer(&text);
-    }
-    return nullptr;
-}
 
 /*
  * Returns true if the output reports an unresolvable name. HAProxy resolves host names while
@@ -320,9 +248,11 @@ static int check_with_generated(const struct haproxy_server *server, char **prob
 
 int haproxy_config_check(const struct haproxy_server *server, char **problem)
 {
-    cleanup_strlist struct strlist files = {}, variables = {};
+    cleanup_strlist struct strlist files = {};
     int rc = list_all_files(server->params, &files, problem);
 
+    if (!rc)
+        rc = check_sizes(&files, problem);
     if (rc)
         return rc;
     for (size_t i = 0; i < server->environment.count; i++) {
@@ -334,11 +264,10 @@ int haproxy_config_check(const struct haproxy_server *server, char **problem)
                           assignment);
             return -EINVAL;
         }
-        strlist_add(&variables, xstrdup(assignment));
     }
     rc = check_with_generated(server, problem);
     if (rc)
         return rc;
-    *problem = search_lines(server->params, find_unset_variable, &variables);
+    *problem = haproxy_find_unset_variable(server, &files);
     return *problem ? -EINVAL : 0;
 }

@@ -35,10 +35,5 @@ void haproxy_add_generated_sections(const struct haproxy_server *server,
                                     struct haproxy_sections *sections);
 /* Creates the directories under /run that the configuration uses, since a reboot removes them. */
 void haproxy_create_run_directories(const struct haproxy_params *params);
-/*
- * Returns the first fatal [ALERT] message that process `pid` (0 for any) has written to `output`,
- * or NULL. Quoted configuration values are removed. The caller frees the result.
- */
-char *haproxy_alert(const char *output, pid_t pid);
 
 #endif

@@ -6,6 +6,7 @@
  */
 #include "agents/haproxy/server/lifecycle.h"
 
+#include "agents/haproxy/server/alert.h"
 #include "agents/haproxy/server/backends.h"
 #include "agents/haproxy/server/bypass.h"
 #include "agents/haproxy/server/configuration.h"

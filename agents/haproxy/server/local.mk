@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 agents_libagents_a_SOURCES += \
+	%D%/alert.c %D%/alert.h \
 	%D%/backends.c %D%/backends.h \
 	%D%/bypass.c %D%/bypass.h \
 	%D%/certificates.c %D%/certificates.h \
@@ -17,6 +18,7 @@ agents_libagents_a_SOURCES += \
 	%D%/services.c %D%/services.h \
 	%D%/sessions.c %D%/sessions.h \
 	%D%/stats.c %D%/stats.h \
-	%D%/status.c %D%/status.h
+	%D%/status.c %D%/status.h \
+	%D%/variables.c %D%/variables.h
 
 dist_pkgdata_DATA += %D%/hold.lua

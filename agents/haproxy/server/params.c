@@ -28,7 +28,8 @@ const struct param haproxy_param_table[] = {
         .shortdesc = "Configuration file or directory",
         .longdesc =
             "Path of the HAProxy configuration file, or of a directory whose *.cfg files are "
-            "loaded in lexical order. The agent validates the configuration before every start and "
+            "loaded in lexical order. Each file, also of extra_config, may have up to 16 MiB. The "
+            "agent validates the configuration before every start and "
             "reload, and never modifies it. Settings in /etc/default/haproxy and haproxy.service "
             "are not used; see extra_config and environment. For each defaults section with a name "
             "such as writes:primary-of:redis, the agent generates a backend with the servers of "

@@ -5,7 +5,7 @@
 #include "lib/ha/routing/haproxy_files.h"
 
 #include "lib/base/file.h"
-#include "lib/base/memory.h"
+#include "lib/base/str.h"
 #include <dirent.h>
 #include <errno.h>
 #include <fnmatch.h>
@@ -44,6 +44,19 @@ int haproxy_expand_path(const char *path, struct strlist *files)
     return count ? 0 : -EINVAL;
 }
 
+void haproxy_split_line(const char *line, struct strlist *tokens)
+{
+    char *token;
+
+    while ((token = shell_next_word(&line, true))) {
+        strlist_add(tokens, token);
+        if (tokens->count == 1 && (str_eq(token, ".if") || str_eq(token, ".elif"))) {
+            strlist_append(tokens, line, nullptr);
+            return;
+        }
+    }
+}
+
 char *haproxy_search_text(const char *name, const char *text, haproxy_line_fn fn, void *data)
 {
     cleanup_free char *copy = xstrdup(text);
@@ -52,11 +65,8 @@ char *haproxy_search_text(const char *name, const char *text, haproxy_line_fn fn
     for (int number = 1; !found && (line = strsep(&rest, "\n")); number++) {
         cleanup_strlist struct strlist tokens = {};
         cleanup_free char *output = nullptr;
-        const char *at = line;
-        char *token;
 
-        while ((token = shell_next_word(&at, true)))
-            strlist_add(&tokens, token);
+        haproxy_split_line(line, &tokens);
         output = tokens.count ? fn(&tokens, data) : nullptr;
         found = output ? xasprintf("%s:%d: %s", name, number, output) : nullptr;
     }

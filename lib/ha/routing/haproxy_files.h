@@ -16,6 +16,10 @@
  */
 [[nodiscard]] int haproxy_expand_path(const char *path, struct strlist *files);
 
+/* Appends the tokens of a line. The condition of `.if` and `.elif` is one token, with its quotes.
+ */
+void haproxy_split_line(const char *line, struct strlist *tokens);
+
 /* This is called for each line that has a token. Returning an allocated string ends the search. */
 typedef char *(*haproxy_line_fn)(const struct strlist *line, void *data);
 

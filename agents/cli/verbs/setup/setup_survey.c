@@ -15,6 +15,7 @@
 #include "lib/ha/redis_resource/settings/loader.h"
 #include "lib/ha/redis_resource/settings/server.h"
 #include "lib/ha/resource/product.h"
+#include "lib/ha/routing/haproxy_files.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/pacemaker/effective.h"
 #include "lib/process/listeners.h"
@@ -476,12 +477,19 @@ static int read_haproxy_files(const char *path, const char **text, bool *is_dire
     for (size_t i = 0; !rc && i < (*is_directory ? files.gl_pathc : 1); i++) {
         cleanup_free char *part = nullptr;
 
-        rc = file_read(*is_directory ? files.gl_pathv[i] : path, CONFIG_FILE_MAX, &part);
+        rc = file_read(*is_directory ? files.gl_pathv[i] : path, HAPROXY_FILE_LIMIT, &part);
         if (!rc)
             *text = text_format("%s%s\n", *text, part);
     }
     globfree(&files);
     return rc;
+}
+
+static int refuse_haproxy_files(const char *path, int rc)
+{
+    if (rc == -EFBIG)
+        return cli_refuse("%s: a file is larger than %d MiB.", path, HAPROXY_FILE_LIMIT >> 20);
+    return cli_refuse("%s: %s", path, strerror(-rc));
 }
 
 /* Reads this node's configuration of the existing HAProxy. Returns an exit code. */
@@ -501,9 +509,10 @@ static int survey_haproxy(struct plan *plan, const struct cluster_status *cib)
     if (rc == -ENOENT) /* HAProxy does not run on this node. */
         return CLI_DONE;
     if (rc)
-        return cli_refuse("%s: %s", plan_haproxy_config(plan), strerror(-rc));
-    if (extra)
-        (void)read_haproxy_files(extra, &extra_text, &is_directory);
+        return refuse_haproxy_files(plan_haproxy_config(plan), rc);
+    rc = extra ? read_haproxy_files(extra, &extra_text, &is_directory) : 0;
+    if (rc == -EFBIG)
+        return refuse_haproxy_files(extra, rc);
     if (!haproxy_file_has_generated_backends(text_format("%s%s", text, extra_text)))
         plan->outdated_config = text;
     if (plan->front.shared_ip && !haproxy_file_binds(text, plan->front.shared_ip, REDIS_PORT))
