@@ -480,7 +480,9 @@ const struct verb verb_table[] = {
                 {.name = "address",
                  .value = "IP/BITS",
                  .help =
-                     "Use this unassigned address as the virtual IP for clients. In a new cluster, "
+                     "Use this unassigned address as the virtual IP for clients. It is refused if "
+                     "a machine of the local subnet answers on it, except in maintenance mode. In "
+                     "a new cluster, "
                      "HAProxy runs behind it on every node: ports 6379 and 6380 are for writes, "
                      "and "
                      "port 6381 is for reads."},

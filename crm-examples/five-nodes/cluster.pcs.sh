@@ -1,5 +1,12 @@
 # Run this script on one node: sh FILE. The cluster is not changed until its last line.
 set -eu
+# Each call of pcs takes a moment, so this shows the progress.
+step=0
+pcs() {
+    step=$((step + 1))
+    echo "Configuring the cluster: step $step" >&2
+    command pcs "$@"
+}
 cib=$(mktemp)
 trap 'rm -f "$cib" "$cib.before"' EXIT
 pcs cluster cib "$cib"

@@ -15,6 +15,13 @@
 #include <netdb.h>
 #include <string.h>
 
+/* Returns the position of the address in a socket address. */
+static size_t address_offset(int family)
+{
+    return family == AF_INET6 ? offsetof(struct sockaddr_in6, sin6_addr)
+                              : offsetof(struct sockaddr_in, sin_addr);
+}
+
 /*
  * Returns true if the interface has this address or, with `by_subnet`, an address in the same
  * subnet.
@@ -22,8 +29,7 @@
 static bool interface_has(const struct ifaddrs *interface, int family, const uint8_t *address,
                           bool by_subnet)
 {
-    size_t offset = family == AF_INET6 ? offsetof(struct sockaddr_in6, sin6_addr)
-                                       : offsetof(struct sockaddr_in, sin_addr);
+    size_t offset = address_offset(family);
     const uint8_t *assigned = (const uint8_t *)interface->ifa_addr,
                   *mask = (const uint8_t *)interface->ifa_netmask;
 
@@ -61,6 +67,29 @@ bool address_has_no_carrier(const char *address)
     int flags = interface_flags(address, true);
 
     return flags >= 0 && !(flags & IFF_RUNNING);
+}
+
+int address_prefix_length(const char *address)
+{
+    uint8_t wanted[sizeof(struct in6_addr)];
+    int family = strchr(address, ':') ? AF_INET6 : AF_INET, longest = -1;
+    struct ifaddrs *all = nullptr;
+
+    if (inet_pton(family, address, wanted) != 1 || getifaddrs(&all) < 0)
+        return longest;
+    for (const struct ifaddrs *interface = all; interface; interface = interface->ifa_next) {
+        const uint8_t *mask = (const uint8_t *)interface->ifa_netmask;
+        int length = 0;
+
+        if (!interface_has(interface, family, wanted, true))
+            continue;
+        for (size_t i = 0; i < (family == AF_INET6 ? 16 : 4); i++)
+            length += __builtin_popcount(mask[address_offset(family) + i]);
+        if (length > longest)
+            longest = length;
+    }
+    freeifaddrs(all);
+    return longest;
 }
 
 bool address_find_in_subnet(const char *address, const char *const *excluded,

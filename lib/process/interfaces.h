@@ -18,6 +18,8 @@ bool address_is_local(const char *address);
  * carrier.
  */
 bool address_has_no_carrier(const char *address);
+/* Returns the prefix length of the smallest local subnet that has the address, or -1. */
+int address_prefix_length(const char *address);
 /*
  * Writes a local address in the subnet of `address` that is not in the NULL-terminated list
  * `excluded`, preferring the one that was assigned first. Returns false, and writes nothing, if

@@ -14,6 +14,7 @@
 
 #include "agents/cli/verbs/setup/haproxy_file.h"
 #include "agents/cli/verbs/setup/plan_layout.h"
+#include "agents/cli/verbs/setup/setup_address.h"
 #include "agents/cli/verbs/setup/template.h"
 #include "lib/base/file.h"
 #include "lib/ha/text/format.h"
@@ -116,6 +117,22 @@ static void assert_matches_example(const char *template, const char *example)
         return;
     (void)file_write_atomic(path, render_with_comments(template, PASSWORD), 0644);
     fail_msg("crm-examples/%s is not what redis-ha setup generates: see %s", example, path);
+}
+
+static void test_reserved_addresses_of_a_subnet(void **state)
+{
+    assert_string_equal(setup_reserved_position("192.0.2.0", 24), "first");
+    assert_string_equal(setup_reserved_position("192.0.2.255", 24), "last");
+    assert_string_equal(setup_reserved_position("192.0.2.64", 26), "first");
+    assert_string_equal(setup_reserved_position("192.0.2.7", 30), "last");
+    assert_string_equal(setup_reserved_position("2001:db8::", 64), "first");
+    assert_null(setup_reserved_position("192.0.2.255", 23));
+    assert_null(setup_reserved_position("192.0.3.0", 23));
+    assert_null(setup_reserved_position("192.0.2.0", 31));
+    assert_null(setup_reserved_position("192.0.2.255", 31));
+    assert_null(setup_reserved_position("192.0.2.0", 32));
+    assert_null(setup_reserved_position("2001:db8::ffff", 112));
+    assert_null(setup_reserved_position("2001:db8::", 127));
 }
 
 /* ---- The examples ---- */
@@ -894,6 +911,7 @@ static void the_backlog_is_sized_for_the_memory(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(test_reserved_addresses_of_a_subnet),
         TEST(test_smallest_example_for_pcs),
         TEST(test_smallest_example_for_crmsh),
         TEST(test_full_example_for_pcs),

@@ -84,6 +84,31 @@ def test_the_default_is_refused_while_a_server_has_the_port_of_the_gate(pytestco
         assert (refusal.returncode, refusal.stdout) == (1, "") and "needs port 6379 for redis-gate" in refusal.stderr
 
 
+def test_a_virtual_ip_must_be_free(pytestconfig):
+    with new_lab(pytestconfig, "setup") as lab:
+        node, used = lab.node("n1"), lab.client.address
+        network = node.address.rsplit(".", 1)[0]
+        assert f"already answers on {used}" in setup_refusal(node, f"--address {used}/24")
+        assert "--readers: a machine" in setup_refusal(node, f"--profile standard --no-haproxy --readers {used}")
+        assert "the first address" in setup_refusal(node, f"--address {network}.0/24")
+        assert "the last address of its /24" in setup_refusal(node, f"--address {network}.255")
+
+        setup = run_setup(lab, f"redis-ha setup --address {DOCUMENTED_VIP} >redis.sh", reuses_result=True)
+        wait_haproxies_up(lab)
+        lab.wait(lambda: not node.run(f"redis-cli -h {setup.address} PING", check=False).returncode, 30, "it answers")
+        assert "nothing to add" in setup_refusal(node, f"--address {setup.address}/24")
+
+
+def test_a_cluster_in_maintenance_mode_adopts_an_address_and_its_script_shows_progress(pytestconfig):
+    with new_lab(pytestconfig, "setup") as lab:
+        node = lab.node("n1")
+        node.run("pcs property set maintenance-mode=true stonith-enabled=false")
+        script = node.output(f"cd $(mktemp -d) && redis-ha setup --address {lab.client.address}/24")
+        calls = sum(line.startswith("pcs ") for line in script.splitlines())
+        progress = node.run(["sh", "-c", script], timeout=300).stderr
+        assert progress.count("Configuring the cluster: step ") == calls > 10
+
+
 def test_crmsh_finds_no_timeout_below_our_own_advice(pytestconfig):
     with new_lab(pytestconfig, "setup") as lab:
         run_setup(lab, f"redis-ha setup --crmsh --address {DOCUMENTED_VIP} >redis.crm")

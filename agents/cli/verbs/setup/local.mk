@@ -4,6 +4,7 @@ agents_libagents_a_SOURCES += \
 	%D%/plan.c %D%/plan.h \
 	%D%/plan_layout.c %D%/plan_layout.h \
 	%D%/setup.c \
+	%D%/setup_address.c %D%/setup_address.h \
 	%D%/setup_clients.c %D%/setup_clients.h \
 	%D%/setup_files.c %D%/setup_files.h \
 	%D%/setup_instructions.c %D%/setup_instructions.h \

@@ -145,6 +145,7 @@ struct plan {
         bool ban[NODES_MAX];      /* A constraint keeps Redis off that node. */
         bool no_vote[NODES_MAX];  /* Corosync gives that node no vote. */
         bool proxy[NODES_MAX];    /* It has no vote, and the first Redis is banned from it. */
+        bool maintenance_mode;    /* The whole cluster is in it. */
         bool quorum_device;       /* Corosync has one. */
         bool fencing;             /* Fencing is configured, or was deliberately disabled. */
         bool custom_properties;   /* A cluster property that setup would set already has a value. */

@@ -5,6 +5,7 @@
 #include "agents/cli/verbs/setup/setup_request.h"
 
 #include "agents/cli/verbs/setup/plan_layout.h"
+#include "agents/cli/verbs/setup/setup_address.h"
 #include "agents/cli/verbs/setup/setup_files.h"
 #include "agents/cli/verbs/setup/setup_programs.h"
 #include "agents/cli/verbs/setup/setup_second.h"
@@ -394,7 +395,7 @@ int setup_make_plan(struct plan *plan, const struct cli_args *args)
     if (parse_address(plan, args, "address", &plan->vip) ||
         parse_address(plan, args, "readers", &plan->readers))
         return CLI_NOT_DONE;
-    if (setup_survey_cluster(plan))
+    if (setup_survey_cluster(plan) || setup_validate_new_addresses(plan))
         return CLI_NOT_DONE;
 
     read_options(plan, args);

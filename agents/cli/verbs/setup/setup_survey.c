@@ -73,7 +73,8 @@ constexpr int SENTINEL_PORT = 26379;
 #define QUORUM_POLICY  PROPERTY "[@name='no-quorum-policy' and @keyword='%s']"
 #define LOAD_THRESHOLD PROPERTY "[@name='load-threshold']"
 
-#define OPT_IN_CLUSTER PROPERTY "[@name='symmetric-cluster']" CIB_IS_FALSE
+#define MAINTENANCE_MODE PROPERTY "[@name='maintenance-mode']" CIB_IS_TRUE
+#define OPT_IN_CLUSTER   PROPERTY "[@name='symmetric-cluster']" CIB_IS_FALSE
 
 /* A property that setup would set, and for which an administrator has already chosen a value. */
 #define CUSTOM_PROPERTY                                                                            \
@@ -130,6 +131,7 @@ static void survey_settings(struct plan *plan, const struct cluster_status *cib)
     plan->has.quorum_ignored = cluster_status_has(cib, QUORUM_POLICY, "ignore");
     plan->has.quorum_freezes = cluster_status_has(cib, QUORUM_POLICY, "freeze");
     plan->has.load_threshold = cluster_status_has(cib, LOAD_THRESHOLD);
+    plan->has.maintenance_mode = cluster_status_has(cib, MAINTENANCE_MODE);
     plan->has.opt_in = cluster_status_has(cib, OPT_IN_CLUSTER);
     plan->has.other_services = cluster_status_has(cib, OTHER_SERVICE, "redis");
     plan->has.custom_properties = cluster_status_has(cib, CUSTOM_PROPERTY);
