@@ -762,7 +762,7 @@ static void test_the_script_goes_on_if_a_reload_cannot_be_prepared(void **state)
 {
     /* An alias takes effect from the next line on. */
     static const char stubs[] =
-        "alias redis-ha='echo prepare && false' pcs='echo pcs' crm_attribute=:\n";
+        "alias redis-ha='echo prepare && false' command=echo crm_attribute=:\n";
     cleanup_run struct run_result result = {};
 
     plan.wants_synchronous = plan.has.redis = plan.has.vip = true;
@@ -771,8 +771,9 @@ static void test_the_script_goes_on_if_a_reload_cannot_be_prepared(void **state)
                                           text_format("%s%s", stubs, render_cluster()), nullptr},
                     deadline_in(30000), &result),
         0);
-    assert_contains(result.output,
-                    "prepare\nContinuing. The change may restart redis.\npcs cluster cib-push ");
+    assert_true(str_matches(result.output, "prepare\nContinuing. The change may restart redis.\n"
+                                           "Configuring the cluster: step [0-9]+\n"
+                                           "pcs cluster cib-push "));
 }
 
 static void test_redis_is_banned_from_voters(void **state)
