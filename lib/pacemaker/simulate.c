@@ -16,7 +16,6 @@
 #include <libxml/parser.h>
 #include <string.h>
 
-constexpr int CONSTRAINTS_MAX = 256;
 #define CONSTRAINTS "/cib/configuration/constraints/"
 /* These resources are what a virtual IP depends on. */
 #define OUR_IDS                                                                                    \
@@ -86,6 +85,11 @@ void xml_set_value(xmlNode *nvpair, void *value)
 
 /* ---- Finding blocking constraints ---- */
 
+struct constraint {
+    xmlNode *element;
+    bool is_culprit;
+};
+
 struct search {
     const struct simulate_goal *goal;
     const char *directory;
@@ -93,8 +97,7 @@ struct search {
     xmlDoc *cib;
     xmlNode *parent; /* The <constraints> element. */
     size_t count;
-    xmlNode *constraints[CONSTRAINTS_MAX];
-    bool is_culprit[CONSTRAINTS_MAX];
+    struct constraint *constraints;
     bool will_run; /* The resource runs with all constraints in place. */
     int rc;        /* The first error. */
 };
@@ -104,10 +107,9 @@ static void add_constraint(xmlNode *constraint, void *data)
     struct search *search = data;
 
     search->parent = constraint->parent;
-    if (search->count < CONSTRAINTS_MAX)
-        search->constraints[search->count++] = constraint;
-    else
-        search->rc = -E2BIG;
+    search->constraints =
+        xreallocarray(search->constraints, search->count + 1, sizeof(*search->constraints));
+    search->constraints[search->count++] = (struct constraint){.element = constraint};
 }
 
 static void add_unrelated_constraints(struct search *search)
@@ -194,6 +196,12 @@ static int score_plan(const struct search *search, const struct cluster_status *
            cluster_status_has(plan, SIMULATED_PROMOTED "[@active='true']", id, id);
 }
 
+/* Returns the score of a plan that reaches the goal. */
+static int full_score(const struct simulate_goal *goal)
+{
+    return goal->node && !goal->promotes ? 1 : 2;
+}
+
 /*
  * Simulates the first `count` constraints, except for known culprits, and returns the plan's score.
  */
@@ -203,9 +211,11 @@ static int score_prefix(struct search *search, size_t count)
     cleanup_free char *text = nullptr;
 
     for (size_t i = 0; i < search->count; i++) {
-        xmlUnlinkNode(search->constraints[i]);
-        if (i < count && !search->is_culprit[i])
-            xmlAddChild(search->parent, search->constraints[i]);
+        const struct constraint *constraint = &search->constraints[i];
+
+        xmlUnlinkNode(constraint->element);
+        if (i < count && !constraint->is_culprit)
+            xmlAddChild(search->parent, constraint->element);
     }
     text = xml_format(search->cib, "/*");
     if (!search->rc)
@@ -215,7 +225,9 @@ static int score_prefix(struct search *search, size_t count)
 
 static void find_culprits(struct search *search)
 {
-    int current = score_prefix(search, search->count), best = score_prefix(search, 0);
+    int current = score_prefix(search, search->count);
+    /* Without constraints, other resources may move, and the scheduler is slow to simulate that. */
+    int best = current == full_score(search->goal) ? current : score_prefix(search, 0);
 
     search->will_run = current;
     for (; !search->rc && current < best; current = score_prefix(search, search->count)) {
@@ -229,19 +241,20 @@ static void find_culprits(struct search *search)
             else
                 good = middle;
         }
-        search->is_culprit[good] = true;
+        search->constraints[good].is_culprit = true;
     }
 }
 
 static void collect_culprits(const struct search *search, struct strlist *ids)
 {
     for (size_t i = 0; i < search->count; i++) {
-        const char *id = element_get(search->constraints[i], "id");
+        const struct constraint *constraint = &search->constraints[i];
+        const char *id = element_get(constraint->element, "id");
 
-        if (search->is_culprit[i] && !search->rc)
+        if (constraint->is_culprit && !search->rc)
             strlist_add(ids, xstrdup(id ? id : ""));
-        xmlUnlinkNode(search->constraints[i]);
-        xmlFreeNode(search->constraints[i]);
+        xmlUnlinkNode(constraint->element);
+        xmlFreeNode(constraint->element);
     }
 }
 
@@ -275,6 +288,7 @@ int simulate_find_constraints(const struct simulate_goal *goal, struct deadline 
         find_culprits(&search);
     *will_run = search.will_run && !search.rc;
     collect_culprits(&search, ids);
+    free(search.constraints);
     xmlFreeDoc(search.cib);
     (void)rmdir(directory);
     return search.rc;
