@@ -442,7 +442,7 @@ int attr_set_permanent(const char *node, const char *name, const char *value,
 int attr_get(const char *node, const char *name, struct deadline deadline, char **value)
 {
     cleanup_free char *path =
-        xasprintf("//*[@uname='%s']//nvpair[@name='%s' and @value!='']", node, name);
+        xasprintf("//nvpair[@name='%s' and @value!=''][ancestor::*/@uname='%s']", name, node);
     cleanup_strlist struct strlist values = {};
     int rc = cib_values(path, "//nvpair/@value", deadline, &values);
 
@@ -452,7 +452,8 @@ int attr_get(const char *node, const char *name, struct deadline deadline, char 
 
 int attr_get_all(const char *name, struct deadline deadline, struct strlist *values)
 {
-    cleanup_free char *path = xasprintf("//*[@uname]//nvpair[@name='%s' and @value!='']", name);
+    cleanup_free char *path =
+        xasprintf("//nvpair[@name='%s' and @value!=''][ancestor::*/@uname]", name);
 
     return cib_values(path, "//nvpair/@value", deadline, values);
 }
@@ -460,9 +461,10 @@ int attr_get_all(const char *name, struct deadline deadline, struct strlist *val
 int attr_count_others(const char *node, const char *name, const char *ignored_value,
                       struct deadline deadline, size_t *count)
 {
-    cleanup_free char *path = xasprintf("//node_state[@uname!='%s']//nvpair[@name='%s' and "
-                                        "@value!='' and @value!='%s']",
-                                        node, name, ignored_value);
+    cleanup_free char *path =
+        xasprintf("//node_state[@uname!='%s']" TRANSIENT_PAIRS "[@name='%s' and "
+                  "@value!='' and @value!='%s']",
+                  node, name, ignored_value);
     cleanup_strlist struct strlist values = {};
     int rc = cib_values(path, "//nvpair/@value", deadline, &values);
 

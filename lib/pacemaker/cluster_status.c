@@ -102,6 +102,7 @@ int cluster_status_parse(const char *status, const char *configuration,
         return -EBADMSG;
     }
     xml_find(document, DISABLED_RESOURCES, mark_disabled, nullptr);
+    xml_index(document, EFFECTIVE_INDEXED);
     *cluster = (struct cluster_status *)document;
     return 0;
 }
@@ -126,14 +127,41 @@ static void decode_entities(char *text)
         }
 }
 
-static void add_text(xmlNode *node, void *data)
+static void add_decoded(struct strlist *values, const char *text)
 {
-    xmlChar *text = xmlNodeGetContent(node);
-    char *copy = xstrdup(text ? (const char *)text : "");
+    char *copy = xstrdup(text ? text : "");
 
     decode_entities(copy);
-    strlist_add(data, copy);
+    strlist_add(values, copy);
+}
+
+static void add_text(xmlNode *node, void *values)
+{
+    xmlChar *text = xmlNodeGetContent(node);
+
+    add_decoded(values, (const char *)text);
     xmlFree(text);
+}
+
+struct column {
+    const char *attribute;
+    struct strlist values;
+};
+
+static void add_cell(xmlNode *element, void *data)
+{
+    struct column *column = data;
+
+    add_decoded(&column->values, element_get(element, column->attribute));
+}
+
+struct strlist cluster_status_column(const struct cluster_status *cluster, const char *path,
+                                     const char *attribute)
+{
+    struct column column = {.attribute = attribute};
+
+    xml_find((xmlDoc *)cluster, path, add_cell, &column);
+    return column.values;
 }
 
 int cluster_status_find(const struct cluster_status *cluster, struct strlist *values, char *path)

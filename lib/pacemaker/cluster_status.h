@@ -35,6 +35,12 @@ void cluster_status_free(struct cluster_status **cluster); /* *cluster may be NU
  * order. Takes ownership of `path`. Returns the number of matches.
  */
 int cluster_status_find(const struct cluster_status *cluster, struct strlist *values, char *path);
+/*
+ * Returns an attribute of each element that `path` selects, with "" for those that lack it. The
+ * caller clears the list.
+ */
+struct strlist cluster_status_column(const struct cluster_status *cluster, const char *path,
+                                     const char *attribute);
 /* Returns true if the printf-style XPath expression matches anything. */
 #define cluster_status_has(cluster, ...)                                                           \
     (cluster_status_find(cluster, nullptr, xasprintf(__VA_ARGS__)) > 0)
@@ -68,8 +74,8 @@ struct simulate_goal {
 };
 
 /*
- * Finds the constraints that prevent a goal. This runs the scheduler about ten times, at 0.1 s
- * each.
+ * Finds the constraints that prevent a goal. This runs the scheduler once if there are none,
+ * and otherwise about ten times, at 0.1 s each.
  *
  * *will_run is set if Pacemaker will run the resource, on the requested node if any, without
  * changes. *ids receives a minimal set of constraints whose removal would achieve the goal or get

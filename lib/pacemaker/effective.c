@@ -82,24 +82,22 @@ int cib_node_attribute(const char *node, const char *name, struct deadline deadl
 /* ---- Virtual IPs ---- */
 
 /*
- * Selects the IDs of the resource, its group and its clone, since a constraint may name any of
- * them.
- */
-#define OWN_IDS "//resources//primitive[@id='%s']/ancestor-or-self::*/@id"
-/*
- * These select the resources colocated with it in either direction. `%s` is a predicate on its
- * role.
+ * These select the resources colocated with a primitive in either direction. They take its ID,
+ * and a predicate on its role.
  */
 #define NOT_NEGATIVE          "[not(starts-with(@score, '-'))]"
 #define COLOCATION            "//rsc_colocation" NOT_NEGATIVE
-#define COLOCATED(one, other) COLOCATION "[@" one " = " OWN_IDS "]%s/@" other
+#define COLOCATED(one, other) COLOCATION "[@" one " = " CIB_OWN_IDS "]%s/@" other
 #define IN_SET                                                                                     \
-    COLOCATION "[resource_set" NOT_NEGATIVE "[resource_ref/@id = " OWN_IDS "]%s]//resource_ref/"   \
-               "@id"
+    COLOCATION "[resource_set" NOT_NEGATIVE "[resource_ref/@id = " CIB_OWN_IDS                     \
+               "]%s]/*/resource_ref/@id"
 #define COLOCATED_IDS  COLOCATED("with-rsc", "rsc") " | " COLOCATED("rsc", "with-rsc") " | " IN_SET
+#define GROUP_ID       CIB_PRIMITIVE "/parent::group/@id"
 #define PROMOTED(role) (to_primary ? "[@" role "='Promoted' or @" role "='Master']" : "")
 
 #define ENDPOINT_META "meta[@name='" CIB_ENDPOINT_META "']"
+#define MAY_BE_ENDPOINT                                                                            \
+    "[not(@provider='redis-ha') or @type='vrrp'][not(" ENDPOINT_META CIB_IS_FALSE ")]"
 /* These are the IDs that `redis-ha setup` gives a virtual IP and its colocation constraint. */
 #define MADE_BY_SETUP                                                                              \
     "((starts-with(@id, 'floating-ip') or @id = '%s-ip') and @id = "                               \
@@ -107,11 +105,8 @@ int cib_node_attribute(const char *node, const char *name, struct deadline deadl
 
 char *cib_endpoints_xpath(const char *resource, bool to_primary)
 {
-    return xasprintf("//resources//primitive[not(@provider='redis-ha') or @type='vrrp']"
-                     "[not(" ENDPOINT_META CIB_IS_FALSE ")]"
-                     "[ancestor-or-self::*/@id = (" COLOCATED_IDS
-                     ") or parent::group[primitive[@id='%s']]]",
-                     resource, PROMOTED("with-rsc-role"), resource, PROMOTED("rsc-role"), resource,
+    return xasprintf(CIB_PRIMITIVES_IN(COLOCATED_IDS " | " GROUP_ID) MAY_BE_ENDPOINT, resource,
+                     PROMOTED("with-rsc-role"), resource, PROMOTED("rsc-role"), resource,
                      PROMOTED("role"), resource);
 }
 

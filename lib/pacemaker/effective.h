@@ -27,6 +27,9 @@
  * always include `stop`. `own` is true if the primitive itself contains the operation. An action is
  * repeated if it differs between nodes. `local-node` is present if any parameter has a `node`.
  *
+ * In an XPath expression, id() finds a primitive, group or clone in constant time. A predicate
+ * should use it, because any other search would be repeated for each candidate.
+ *
  * The functions below run the program once. They return the errors of cib.h, after which the answer
  * is unknown. Names must not contain quotes.
  */
@@ -37,6 +40,12 @@
 #include "lib/base/strlist.h"
 
 #define EFFECTIVE_PROGRAM "redis-ha-cib"
+
+/* These take the ID of a primitive. A constraint may name it, its group or its clone. */
+#define CIB_PRIMITIVE "id('%s')/self::primitive"
+#define CIB_OWN_IDS   CIB_PRIMITIVE "/ancestor-or-self::*/@id"
+/* Selects the primitives in the resources whose IDs the expression `ids` selects. */
+#define CIB_PRIMITIVES_IN(ids) "id(" ids ")/descendant-or-self::primitive"
 
 /* XPath predicates for a VALUE. An invalid boolean is neither true nor false. */
 #define CIB_IS_TRUE  "[@boolean='true']"

@@ -23,7 +23,7 @@ static void add_nodes(const struct evaluator *evaluator, xmlNode *out)
     for_each_element (element, element_child(evaluator->configuration, "nodes")) {
         const char *id = element_get(element, "id");
         const pcmk_node_t *node = pe_find_node_id(evaluator->scheduler->nodes, id);
-        xmlNode *state = element_by_id(evaluator->cib, "status/node_state", id);
+        xmlNode *state = element_by_id(evaluator, "node_state", id);
         xmlNode *copy = element_add(out, "node", "id", id, "uname", element_get(element, "uname"),
                                     "type", element_get(element, "type"), nullptr);
 
@@ -182,6 +182,7 @@ xmlDoc *evaluate_cib(xmlNode *cib)
     evaluator.configuration = element_child(cib, "configuration");
     if (!evaluator.configuration || !evaluator_unpack(&evaluator))
         return nullptr;
+    elements_index(&evaluator);
     xmlDocSetRootElement(document, out);
     element_set_flag(out, "time-dependent", xml_find(cib->doc, TIME_RULES, nullptr, nullptr));
     add_properties(&evaluator, out);

@@ -140,15 +140,14 @@ static bool is_replaced(const xmlNode *inherited, xmlNode *operations)
 
 void evaluator_add_actions(const struct evaluator *evaluator, xmlNode *primitive, xmlNode *out)
 {
-    xmlNode *template =
-        element_by_id(evaluator->cib, "template", element_get(primitive, "template"));
+    xmlNode *template = element_by_id(evaluator, "template", element_get(primitive, "template"));
     xmlNode *operations = element_child(primitive, "operations");
     xmlNode *inherited = element_child(template, "operations");
     const char *reference = element_get(operations ? operations : inherited, "id-ref");
 
     /* Pacemaker follows the reference after it has merged both lists, and so drops the merger. */
     if (reference) {
-        operations = element_by_id(evaluator->cib, "operations", reference);
+        operations = element_by_id(evaluator, "operations", reference);
         inherited = nullptr;
     }
     for_each_element (op, operations)

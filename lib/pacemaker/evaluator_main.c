@@ -103,6 +103,7 @@ static int answer(const char *xpath)
     }
     if (!xpath)
         return print_document(document);
+    xml_index(document, EFFECTIVE_INDEXED);
     fputs(EFFECTIVE_MATCHES, stdout);
     xml_find(document, xpath, print_match, nullptr);
     return CRM_EX_OK;

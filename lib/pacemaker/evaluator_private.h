@@ -33,6 +33,7 @@ struct evaluator {
     pe_working_set_t *scheduler;
     GHashTable *primitives; /* Maps the ID of each valid primitive to a pcmk_resource_t. */
     GHashTable *nodes;      /* Maps the name of each cluster node to its pcmk_node_t. */
+    GHashTable *elements;   /* The index behind element_by_id(). */
 };
 
 /* ---- evaluator.c ---- */
@@ -60,8 +61,10 @@ void evaluator_add_actions(const struct evaluator *evaluator, xmlNode *primitive
 bool element_is(const xmlNode *element, const char *name);
 /* Returns the first child with that name, or NULL. `parent` may be NULL. */
 xmlNode *element_child(xmlNode *parent, const char *name);
-/* Returns the element with that name and ID anywhere in the CIB, or NULL. `id` may be NULL. */
-xmlNode *element_by_id(const xmlNode *cib, const char *name, const char *id);
+/* Sets `elements`. */
+void elements_index(struct evaluator *evaluator);
+/* Returns the template, operations or node_state with that ID, or NULL. `id` may be NULL. */
+xmlNode *element_by_id(const struct evaluator *evaluator, const char *name, const char *id);
 void element_set_flag(xmlNode *element, const char *name, bool value);
 void element_set_number(xmlNode *element, const char *name, long long value);
 

@@ -24,19 +24,30 @@ xmlNode *element_child(xmlNode *parent, const char *name)
     return nullptr;
 }
 
-static void remember_element(xmlNode *element, void *found)
+static char *element_key(const char *name, const char *id)
 {
-    *(xmlNode **)found = element;
+    return xasprintf("%s %s", name, id);
 }
 
-xmlNode *element_by_id(const xmlNode *cib, const char *name, const char *id)
+static void index_element(xmlNode *element, void *elements)
 {
-    cleanup_free char *path = id ? xasprintf("//%s[@id='%s']", name, id) : nullptr;
-    xmlNode *found = nullptr;
+    g_hash_table_insert(
+        elements, element_key((const char *)element->name, element_get(element, "id")), element);
+}
 
-    if (path)
-        xml_find(cib->doc, path, remember_element, &found);
-    return found;
+void elements_index(struct evaluator *evaluator)
+{
+    evaluator->elements = g_hash_table_new(g_str_hash, g_str_equal);
+    xml_find(evaluator->cib->doc,
+             "//*[self::template or self::operations or self::node_state][@id]", index_element,
+             evaluator->elements);
+}
+
+xmlNode *element_by_id(const struct evaluator *evaluator, const char *name, const char *id)
+{
+    cleanup_free char *key = id ? element_key(name, id) : nullptr;
+
+    return key ? g_hash_table_lookup(evaluator->elements, key) : nullptr;
 }
 
 void element_set_flag(xmlNode *element, const char *name, bool value)

@@ -82,7 +82,7 @@ static void get_version(xmlNode *root, char version[VERSION_SIZE])
 static bool move_scores(const struct scheduler *scheduler, xmlDoc *document)
 {
     cleanup_free char *promoted = xasprintf(
-        "//node_state//nvpair[@name='master-%s'][@value='%s' or @value='%s']",
+        "//node_state" TRANSIENT_PAIRS "[@name='master-%s'][@value='%s' or @value='%s']",
         scheduler->query.resource, scheduler->query.best_score, scheduler->query.step_down_score);
     cleanup_free char *own = xasprintf("//node_state[@uname='%s']//nvpair[@name='master-%s']",
                                        scheduler->query.node, scheduler->query.resource);
@@ -208,9 +208,10 @@ static bool is_role_urgent(const struct scheduler *scheduler, xmlDoc *cib)
     const struct scheduler_query *query = &scheduler->query;
     cleanup_free char *own = xasprintf("//node_state[@uname='%s']//nvpair[@name='master-%s']",
                                        query->node, query->resource);
-    cleanup_free char *others = xasprintf(
-        "//node_state//nvpair[@name='master-%s'][@value!='-INFINITY'][@value!='-1000000']",
-        query->resource);
+    cleanup_free char *others =
+        xasprintf("//node_state" TRANSIENT_PAIRS
+                  "[@name='master-%s'][@value!='-INFINITY'][@value!='-1000000']",
+                  query->resource);
     cleanup_free char *input = nullptr;
     cleanup_cluster_status struct cluster_status *plan = nullptr;
     xmlDoc *copy, *graph = nullptr;

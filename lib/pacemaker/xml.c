@@ -5,6 +5,7 @@
 #include "lib/pacemaker/xml.h"
 
 #include "lib/base/memory.h"
+#include <libxml/valid.h>
 #include <libxml/xpath.h>
 
 const char *element_get(const xmlNode *element, const char *name)
@@ -45,6 +46,21 @@ int xml_find(xmlDoc *document, const char *path, void (*visit)(xmlNode *node, vo
     xmlXPathFreeObject(found);
     xmlXPathFreeContext(context);
     return count;
+}
+
+static void register_id(xmlNode *element, void *unused)
+{
+    const char *id = element_get(element, "id");
+
+    if (id)
+        xmlAddID(nullptr, element->doc, (const xmlChar *)id,
+                 xmlHasProp(element, (const xmlChar *)"id"));
+}
+
+void xml_index(xmlDoc *document, const char *path)
+{
+    xmlXPathOrderDocElems(document); /* Sorting a result would otherwise walk through siblings. */
+    xml_find(document, path, register_id, nullptr);
 }
 
 static void append_xml(xmlNode *node, void *buffer)

@@ -17,9 +17,17 @@ xmlNode *element_add(xmlNode *parent, const char *name, ...) __attribute__((sent
 /*
  * Calls `visit`, which may be NULL, with each node that an XPath expression finds, and returns how
  * many there are.
+ *
+ * Two forms take quadratic time in libxml2. It evaluates a search inside a predicate again for each
+ * candidate, and compares all nodes with each other if `//` follows a step with several matches.
  */
 int xml_find(xmlDoc *document, const char *path, void (*visit)(xmlNode *node, void *data),
              void *data);
+/*
+ * Lets XPath's id() find the elements that `path` selects, in constant time. No element may be
+ * added or moved afterwards.
+ */
+void xml_index(xmlDoc *document, const char *path);
 /* Serializes the elements that an XPath expression selects. The caller frees the text. */
 char *xml_format(xmlDoc *document, const char *path);
 

@@ -296,6 +296,84 @@ static void an_ipv6_address_has_one_spelling(void **unused)
     assert_string_equal(addresses.item[0], "2001:db8::10");
 }
 
+/* Returns a piece of XML `count` times, with a number for each `#`. The caller frees the text. */
+static char *numbered(const char *xml, int count)
+{
+    char *text = nullptr;
+    size_t size;
+    FILE *out = open_memstream(&text, &size);
+
+    assert_non_null(out);
+    for (int i = 0; i < count; i++) {
+        for (const char *cursor = xml; *cursor; cursor++) {
+            if (*cursor == '#')
+                fprintf(out, "%d", i);
+            else
+                fputc(*cursor, out);
+        }
+    }
+    assert_int_equal(fclose(out), 0);
+    return text;
+}
+
+/* clang-format off */
+#define ADDRESS(id) \
+    "<primitive id='" id "' class='ocf' provider='heartbeat' type='IPaddr2'>" \
+    PARAMS(PAIR("ip", id)) "</primitive>"
+#define COLOCATE(one, other, attributes) \
+    "<rsc_colocation rsc='" one "' with-rsc='" other "' " attributes "/>"
+#define ENDPOINTS \
+    "<group id='both'>" ADDRESS("first") ADDRESS("second") "</group>" \
+    ADDRESS("reversed") ADDRESS("apart") ADDRESS("in-set")
+#define ENDPOINT_CONSTRAINTS \
+    "<rsc_colocation score='1'><resource_set><resource_ref id='in-set'/></resource_set>" \
+    "<resource_set role='Promoted'><resource_ref id='redis-clone'/></resource_set></rsc_colocation>" \
+    COLOCATE("apart", "redis-clone", "score='-INFINITY'") \
+    COLOCATE("redis", "reversed", "score='1'") \
+    COLOCATE("both", "redis-clone", "score='1' with-rsc-role='Promoted'")
+/* clang-format on */
+
+static void assert_addresses(bool to_primary, const char *expected)
+{
+    cleanup_strlist struct strlist addresses = {};
+    cleanup_free char *text = nullptr;
+
+    assert_int_equal(cib_addresses_of("redis", to_primary, SOON, &addresses), 0);
+    text = strlist_join((const char *const *)addresses.item, " ", " ");
+    assert_string_equal(text, expected);
+}
+
+static void endpoints_are_found_among_many_resources(void **unused)
+{
+    cleanup_free char *pairs = numbered(ADDRESS("a#") ADDRESS("b#"), 300);
+    cleanup_free char *colocations = numbered(COLOCATE("a#", "b#", "score='1'"), 300);
+    cleanup_free char *others = xasprintf("%s" ENDPOINTS, pairs);
+    cleanup_free char *constraints = xasprintf("%s" ENDPOINT_CONSTRAINTS, colocations);
+
+    write_cib(&(struct example){.others = others, .constraints = constraints});
+    assert_addresses(false, "first second reversed in-set");
+    assert_addresses(true, "first second in-set");
+}
+
+static void a_ban_is_found_among_many_constraints(void **unused)
+{
+    const struct simulate_goal goal = {.resource = "other", .node = "n1"};
+    cleanup_free char *harmless = numbered("<rsc_location rsc='other' node='n1' score='#'/>", 300);
+    cleanup_free char *constraints =
+        xasprintf("%s<rsc_location id='ban' rsc='other' node='n1' score='-INFINITY'/>", harmless);
+    cleanup_strlist struct strlist ids = {};
+    bool will_run;
+
+    write_cib(&(struct example){.properties = PROPERTIES(PAIR("stonith-enabled", "false")),
+                                .node = SET("instance", "score='1'", PAIR("standby", "off")),
+                                .others = OTHER(""),
+                                .constraints = constraints});
+    assert_int_equal(simulate_find_constraints(&goal, SOON, &will_run, &ids), 0);
+    assert_false(will_run);
+    assert_int_equal(ids.count, 1);
+    assert_string_equal(ids.item[0], "ban");
+}
+
 static void fencing_is_relied_on_only_where_it_is_certain(void **unused)
 {
     static const struct example cases[] = {
@@ -362,6 +440,8 @@ int main(void)
         cmocka_unit_test(check_sees_indirect_values),
         cmocka_unit_test(agents_see_indirect_values),
         cmocka_unit_test(an_ipv6_address_has_one_spelling),
+        cmocka_unit_test(endpoints_are_found_among_many_resources),
+        cmocka_unit_test(a_ban_is_found_among_many_constraints),
         cmocka_unit_test(fencing_is_relied_on_only_where_it_is_certain),
         cmocka_unit_test(what_cannot_be_determined_is_unknown),
         cmocka_unit_test(reading_the_cib_leaks_nothing),

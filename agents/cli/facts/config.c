@@ -10,7 +10,7 @@
 
 /* ---- The stop timeout ---- */
 
-#define STOP_ACTION PRIMITIVE "/action[@name='stop' and @interval-ms=0]"
+#define STOP_ACTION CIB_PRIMITIVE "/action[@name='stop' and @interval-ms=0]"
 
 /* If the timeout differs between nodes, the shortest counts. */
 int64_t pacemaker_stop_timeout_ms(const struct cluster_status *cluster, const char *resource)
@@ -39,18 +39,25 @@ int64_t pacemaker_stop_timeout_ms(const struct cluster_status *cluster, const ch
 /* A resource that does not exist yet will get its priority from the defaults. */
 static bool has_priority(const struct cluster_status *cluster, const char *id)
 {
-    if (cluster_status_has(cluster, PRIMITIVE, id))
-        return cluster_status_has(cluster, PRIMITIVE "/" PRIORITY, id);
+    if (cluster_status_has(cluster, CIB_PRIMITIVE, id))
+        return cluster_status_has(cluster, CIB_PRIMITIVE "/" PRIORITY, id);
     return cluster_status_has(cluster, CONFIGURATION "/defaults[@type='redis']/" PRIORITY);
 }
 
 /* The promoted role is worth one point at any priority, so any other priority can outweigh it. */
 static const char *find_rival(const struct cluster_status *cluster, const char *resource)
 {
-    return xpath_text(cluster,
-                      CONFIGURATION "//primitive[@id!='%s'][" PRIORITY "]" RUNS_ON_ONE_NODE
-                                    "[not(ancestor-or-self::*/@id = " WITH_PRIMARY ")]/@id",
-                      resource, pacemaker_clone(cluster, resource));
+    cleanup_strlist struct strlist ids = cluster_status_all(
+        cluster, CONFIGURATION "//primitive[@id!='%s'][" PRIORITY "]" RUNS_ON_ONE_NODE "/@id",
+        resource);
+    cleanup_strlist struct strlist with_primary = cluster_status_all(
+        cluster, CIB_PRIMITIVES_IN(WITH_PRIMARY) "/@id", pacemaker_clone(cluster, resource));
+
+    for (size_t i = 0; i < ids.count; i++) {
+        if (!strlist_contains(&with_primary, ids.item[i]))
+            return text_format("%s", ids.item[i]);
+    }
+    return nullptr;
 }
 
 /* Returns the longest of the selected parameters. */
@@ -82,7 +89,7 @@ struct fence_race pacemaker_fence_race(const struct cluster_status *cluster, con
 
 /* ---- Resources ---- */
 
-#define PROMOTE_ACTION PRIMITIVE "/action[@name='promote']"
+#define PROMOTE_ACTION CIB_PRIMITIVE "/action[@name='promote']"
 
 static void read_pinned_resources(const struct cluster_status *cluster, struct facts_config *config)
 {

@@ -12,10 +12,11 @@
 
 constexpr int EXIT_REASON_MAX = 128; /* Pacemaker before 3.0.2 keeps this many bytes. */
 
+#define FAILURES STATUS "/failures/failure"
 /* Takes a node and a resource. */
 #define HISTORY STATUS "/node_history/node[@name='%s']/resource_history[@id='%s']/operation_history"
 /* Takes a resource. */
-#define MONITOR_OPS PRIMITIVE "/action[@name='monitor']"
+#define MONITOR_OPS CIB_PRIMITIVE "/action[@name='monitor']"
 
 /* Splits the text at its last underscore, and returns what followed, or "" if there is none. */
 static const char *split_last_part(char *text)
@@ -48,29 +49,24 @@ static void parse_operation_key(const char *text, struct failed_action *failure)
     failure->resource = text_own(key);
 }
 
-static const char *failure_attribute(const struct cluster_status *cluster, size_t index,
-                                     const char *name)
-{
-    const char *value = xpath_text(cluster, STATUS "/failures/failure[%zu]/@%s", index + 1, name);
-
-    return value ? value : "";
-}
-
 struct failed_actions failed_actions_read(const struct cluster_status *cluster)
 {
-    int count = cluster_status_find(cluster, nullptr, xstrdup(STATUS "/failures/failure"));
-    struct failed_actions actions = {.count = count > 0 ? (size_t)count : 0};
+    cleanup_strlist struct strlist keys = cluster_status_column(cluster, FAILURES, "op_key");
+    cleanup_strlist struct strlist nodes = cluster_status_column(cluster, FAILURES, "node");
+    cleanup_strlist struct strlist reasons = cluster_status_column(cluster, FAILURES, "exitreason");
+    cleanup_strlist struct strlist calls = cluster_status_column(cluster, FAILURES, "call");
+    cleanup_strlist struct strlist codes = cluster_status_column(cluster, FAILURES, "exitcode");
+    struct failed_actions actions = {.count = keys.count};
 
     actions.items = xcalloc(actions.count + 1, sizeof(*actions.items));
     for (size_t i = 0; i < actions.count; i++) {
         struct failed_action *failure = &actions.items[i];
 
-        parse_operation_key(failure_attribute(cluster, i, "op_key"), failure);
-        failure->node = failure_attribute(cluster, i, "node");
-        failure->reason = failure_attribute(cluster, i, "exitreason");
-        failure->call = (int)parse_leading(failure_attribute(cluster, i, "call"), INT32_MAX);
-        failure->exit_code =
-            (int)parse_leading(failure_attribute(cluster, i, "exitcode"), INT32_MAX);
+        parse_operation_key(keys.item[i], failure);
+        failure->node = text_format("%s", nodes.item[i]);
+        failure->reason = text_format("%s", reasons.item[i]);
+        failure->call = (int)parse_leading(calls.item[i], INT32_MAX);
+        failure->exit_code = (int)parse_leading(codes.item[i], INT32_MAX);
     }
     return actions;
 }

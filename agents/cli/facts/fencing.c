@@ -10,8 +10,9 @@
 #include <regex.h>
 #include <string.h>
 
-#define DEVICES CONFIGURATION "/resources//primitive[@class='stonith']"
-#define LEVELS  CONFIGURATION "/fencing-topology/fencing-level"
+#define IS_DEVICE "[@class='stonith']"
+#define DEVICES   CONFIGURATION "/resources//primitive" IS_DEVICE
+#define LEVELS    CONFIGURATION "/fencing-topology/fencing-level"
 
 /* The values are ordered from the worst to the best. */
 enum coverage {
@@ -57,7 +58,7 @@ static bool is_meant_for(const struct cluster_status *cluster, const char *id, c
 {
     cleanup_strlist struct strlist executors = {};
 
-    if (!cluster_status_has(cluster, PRIMITIVE "/param/@node", id))
+    if (!cluster_status_has(cluster, CIB_PRIMITIVE "/param/@node", id))
         return can_fence_from(cluster, id, node, node);
     executors =
         cluster_status_all(cluster, CONFIGURATION "/nodes/node[not(@type='remote')]/@uname");
@@ -71,7 +72,8 @@ static bool is_meant_for(const struct cluster_status *cluster, const char *id, c
 static struct verdict judge_device(const struct cluster_status *cluster, const char *id,
                                    const char *node)
 {
-    if (!cluster_status_has(cluster, DEVICES "[@id='%s']", id) || !is_meant_for(cluster, id, node))
+    if (!cluster_status_has(cluster, CIB_PRIMITIVE IS_DEVICE, id) ||
+        !is_meant_for(cluster, id, node))
         return (struct verdict){NOT_COVERED, nullptr};
     if (cluster_status_has(cluster, INSTANCES_OF "[@target_role='Stopped']", id))
         return (struct verdict){DISABLED, text_format("%s", id)};
@@ -239,10 +241,10 @@ void fencing_read_devices(const struct cluster_status *cluster, struct facts *fa
     config->has_watchdog = has_watchdog(cluster);
     config->device_count = ids.count;
     config->has_placed_devices = cluster_status_has(
-        cluster, CONFIGURATION "/constraints/rsc_location[@rsc=" DEVICES "/@id] | " PROPERTY
+        cluster, CONFIGURATION "/constraints/rsc_location[id(@rsc)" IS_DEVICE "] | " PROPERTY
                                "[@name='symmetric-cluster']" CIB_IS_FALSE);
     for (size_t i = 0; i < ids.count; i++) {
-        const char *type = xpath_text(cluster, PRIMITIVE "/@type", ids.item[i]);
+        const char *type = xpath_text(cluster, CIB_PRIMITIVE "/@type", ids.item[i]);
 
         config->onboard_device_count += type && is_onboard_device(type);
         if (!is_stopped(cluster, ids.item[i]) || is_history_missing(cluster, facts))

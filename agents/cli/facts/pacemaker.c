@@ -43,7 +43,7 @@ bool pacemaker_has_primary(const struct cluster_status *cluster, const char *res
 
 const char *pacemaker_clone(const struct cluster_status *cluster, const char *id)
 {
-    const char *clone = xpath_text(cluster, CONFIGURATION "//clone[.//primitive/@id='%s']/@id", id);
+    const char *clone = xpath_text(cluster, CIB_PRIMITIVE "/ancestor::clone/@id", id);
 
     return clone ? clone : id;
 }
@@ -51,15 +51,15 @@ const char *pacemaker_clone(const struct cluster_status *cluster, const char *id
 const char *pacemaker_param(const struct cluster_status *cluster, const char *resource,
                             const char *name)
 {
-    return xpath_text(cluster, PRIMITIVE "/param[@name='%s']" CIB_ON_LOCAL_NODE "/@value", resource,
-                      name);
+    return xpath_text(cluster, CIB_PRIMITIVE "/param[@name='%s']" CIB_ON_LOCAL_NODE "/@value",
+                      resource, name);
 }
 
 bool pacemaker_param_is_true(const struct cluster_status *cluster, const char *resource,
                              const char *name)
 {
-    return cluster_status_has(cluster, PRIMITIVE "/param[@name='%s']" CIB_ON_LOCAL_NODE CIB_IS_TRUE,
-                              resource, name);
+    return cluster_status_has(
+        cluster, CIB_PRIMITIVE "/param[@name='%s']" CIB_ON_LOCAL_NODE CIB_IS_TRUE, resource, name);
 }
 
 static int64_t clone_max(const struct cluster_status *cluster, const char *clone)
@@ -179,7 +179,8 @@ static void read_standby_failure(const struct reader *reader, struct facts_node 
         if (!str_eq(failure->node, node->name) || failure->exit_code >= OCF_DEGRADED)
             continue;
         COPY_TEXT(node->standby_failure, failure->resource);
-        if (cluster_status_has(reader->cluster, PRIMITIVE "/action[@name='%s'][@on-fail='standby']",
+        if (cluster_status_has(reader->cluster,
+                               CIB_PRIMITIVE "/action[@name='%s'][@on-fail='standby']",
                                failure->resource, failure->action))
             return;
     }
@@ -488,7 +489,7 @@ static bool is_grouped_with_address(const struct cluster_status *cluster, const 
                                     const char *address)
 {
     return cluster_status_has(cluster,
-                              CONFIGURATION "//group[primitive/@id='%s']/primitive"
+                              CIB_PRIMITIVE "/parent::group/primitive"
                                             "[param[@name='ip' and @value='%s']]",
                               id, address);
 }
@@ -538,7 +539,7 @@ static void read_address_needs(const struct reader *reader, struct facts_endpoin
     const struct cluster_status *cluster = reader->cluster;
 
     endpoint->is_uniform_address = cluster_status_has(
-        cluster, PRIMITIVE "[@type='IPaddr2' or @type='vrrp'][not(param/@node)]", endpoint->id);
+        cluster, CIB_PRIMITIVE "[@type='IPaddr2' or @type='vrrp'][not(param/@node)]", endpoint->id);
     if (!endpoint->is_uniform_address)
         return;
     COPY_TEXT(endpoint->nic, pacemaker_param(cluster, endpoint->id, "nic"));
@@ -569,10 +570,9 @@ static void read_stopped_read_only_ip(const struct reader *reader)
 {
     struct facts *facts = reader->facts;
     const char *id = xpath_text(reader->cluster,
-                                CONFIGURATION
-                                "/resources/primitive[param[@name='ip']]"
-                                "[@id=" CONFIGURATION "/constraints/rsc_location"
-                                "[.//expression[@attribute='%s-status' and @value='replica']]/@rsc]"
+                                "id(" CONFIGURATION "/constraints/rsc_location"
+                                "[.//expression[@attribute='%s-status' and @value='replica']]/@rsc)"
+                                "/self::primitive[parent::resources][param[@name='ip']]"
                                 "[@id=" STATUS "/resources/resource[@active='false']/@id]/@id",
                                 facts->resource);
 
@@ -706,7 +706,7 @@ static void read_resources(const struct cluster_status *cluster, struct facts *f
                PLAIN_RESOURCE "[@role='Promoted' or @role='Master']"
                               "[@failed='true' and @blocked='true']/node/@name",
                id);
-    facts->requires_quorum = cluster_status_has(cluster, PRIMITIVE CIB_REQUIRES_QUORUM, id);
+    facts->requires_quorum = cluster_status_has(cluster, CIB_PRIMITIVE CIB_REQUIRES_QUORUM, id);
     facts->has_promotion_bans = may_constrain_promotion(cluster, id, facts->clone);
 }
 

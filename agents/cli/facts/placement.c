@@ -11,8 +11,8 @@
 
 /* Takes the ID of a primitive, and selects the constraints on it, its group and its clone. */
 #define LOCATIONS                                                                                  \
-    CONFIGURATION "/constraints/rsc_location[(@rsc | resource_set/resource_ref/@id) = " PRIMITIVE  \
-                  "/ancestor-or-self::*/@id]"
+    CONFIGURATION                                                                                  \
+    "/constraints/rsc_location[(@rsc | resource_set/resource_ref/@id) = " CIB_OWN_IDS "]"
 /* The constraints that `move` and `ban` create are meant to be removed again. */
 #define IS_PERMANENT "[not(starts-with(@id, 'cli-'))]"
 #define IS_BAN       "[@score='-INFINITY']"

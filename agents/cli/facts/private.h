@@ -7,12 +7,11 @@
 #define RHA_CLI_FACTS_PRIVATE_H
 
 #include "agents/cli/facts/facts.h"
+#include "lib/pacemaker/effective.h"
 
 #define STATUS        "/all/pacemaker-result"
 #define CONFIGURATION "/all/configuration"
 #define PROPERTY      CONFIGURATION "/property"
-/* Takes the ID of a primitive. */
-#define PRIMITIVE CONFIGURATION "/resources//primitive[@id='%s']"
 /* Takes the type of one of our agents. */
 #define OUR_PRIMITIVES CONFIGURATION "/resources//primitive[@provider='redis-ha' and @type='%s']"
 /* Takes the ID of a primitive, group or clone, and selects the status of its instances. */
@@ -38,7 +37,7 @@ static inline void copy_text(char *buffer, size_t size, const char *text)
 static inline const char *pacemaker_param_on(const struct cluster_status *cluster, const char *node,
                                              const char *resource, const char *name)
 {
-    return xpath_text(cluster, PRIMITIVE "/param[@name='%s'][not(@node) or @node='%s']/@value",
+    return xpath_text(cluster, CIB_PRIMITIVE "/param[@name='%s'][not(@node) or @node='%s']/@value",
                       resource, name, node);
 }
 

@@ -38,29 +38,27 @@ constexpr int SENTINEL_PORT = 26379;
 #define PROPERTY      CONFIGURATION "/property"
 
 /* A resource of one of our agents. The argument is the agent's name. */
-#define OUR_RESOURCE CONFIGURATION "//primitive[@provider='redis-ha' and @type='%s']"
+#define IS_OURS      "[@provider='redis-ha' and @type='%s']"
+#define OUR_RESOURCE CONFIGURATION "//primitive" IS_OURS
 
 /* The Redis resource whose ID is the argument. */
-#define THIS_REDIS CONFIGURATION "//primitive[@provider='redis-ha' and @type='redis' and @id='%s']"
+#define IS_THIS_REDIS "[@provider='redis-ha' and @type='redis' and @id='%s']"
 
 /* A colocation with such a resource, or with the clone or group that contains it. */
-#define COLOCATION_WITH(resource)                                                                  \
-    "//rsc_colocation[@with-rsc = " resource "/ancestor-or-self::*/@id]"
-#define WITH_HAPROXY                                                                               \
-    COLOCATION_WITH(CONFIGURATION "//primitive[@provider='redis-ha' and @type='haproxy']")
+#define COLOCATION_WITH(predicate) "//rsc_colocation[" CIB_PRIMITIVES_IN("@with-rsc") predicate "]"
+#define WITH_HAPROXY               COLOCATION_WITH("[@provider='redis-ha' and @type='haproxy']")
 
 #define IS_VIP "[starts-with(@type, 'IPaddr') or (@provider='redis-ha' and @type='vrrp')]"
 
-/* The ID of a virtual IP that is colocated with `resource` or with HAProxy. */
-#define VIP_ID_WITH(resource)                                                                      \
-    CONFIGURATION "//primitive" IS_VIP "[ancestor-or-self::*/@id = (" WITH_HAPROXY                 \
-                  " | " COLOCATION_WITH(resource) ")/@rsc]/@id"
-#define OUR_VIP_ID   VIP_ID_WITH(OUR_RESOURCE)
-#define FIRST_VIP_ID VIP_ID_WITH(THIS_REDIS)
+/* The ID of a virtual IP that is colocated with such a resource or with HAProxy. */
+#define VIP_ID_WITH(predicate)                                                                     \
+    CIB_PRIMITIVES_IN("(" WITH_HAPROXY " | " COLOCATION_WITH(predicate) ")/@rsc") IS_VIP "/@id"
+#define OUR_VIP_ID   VIP_ID_WITH(IS_OURS)
+#define FIRST_VIP_ID VIP_ID_WITH(IS_THIS_REDIS)
 
 /* These two recognize constraints by the IDs that the templates give them. */
-#define VIP_COLOCATION(resource) COLOCATION_WITH(resource) "[@id = concat(@rsc, '-place')]"
-#define READERS_VIP_ID           "//rsc_location[@id = concat(@rsc, '-on-servers')]/@rsc"
+#define VIP_COLOCATION(predicate) COLOCATION_WITH(predicate) "[@id = concat(@rsc, '-place')]"
+#define READERS_VIP_ID            "//rsc_location[@id = concat(@rsc, '-on-servers')]/@rsc"
 
 /* A resource that manages the IP address in the argument. */
 #define RESOURCE_WITH_IP CONFIGURATION "//primitive[param[@name='ip' and @value='%s']]"
@@ -86,10 +84,11 @@ constexpr int SENTINEL_PORT = 26379;
     CONFIGURATION "/defaults/meta[@name='is-managed' or @name='maintenance' or "                   \
                   "@name='target-role']"
 
-/* Any resource other than fence devices, our agents and our virtual IPs. */
+/* This matches if there is a resource other than fence devices, our agents and our virtual IPs. */
+#define IS_FOREIGN "[@class!='stonith' and not(@provider='redis-ha')]"
 #define OTHER_SERVICE                                                                              \
-    CONFIGURATION "//primitive[@class!='stonith' and not(@provider='redis-ha')]"                   \
-                  "[not(@id = (" OUR_VIP_ID " | " READERS_VIP_ID "))]"
+    CONFIGURATION "[count(.//primitive" IS_FOREIGN ") > count(id(" OUR_VIP_ID " | " READERS_VIP_ID \
+                  ")" IS_FOREIGN ")]"
 
 /* Returns `preferred`, with a number appended if that ID or the ID of its clone is in use. */
 static const char *unused_id(const struct cluster_status *cib, const char *preferred)
@@ -146,7 +145,7 @@ static void survey_first_redis(struct plan *plan, const struct cluster_status *c
     plan->has.sentinel = find_resource(cib, "sentinel", "", &plan->sentinel);
     plan->has.vip = vip_id != nullptr;
     plan->has.vrrp = vip_id && cluster_status_has(cib, OUR_RESOURCE "[@id='%s']", "vrrp", vip_id);
-    plan->has.vip_on_primary = cluster_status_has(cib, VIP_COLOCATION(THIS_REDIS), redis);
+    plan->has.vip_on_primary = cluster_status_has(cib, VIP_COLOCATION(IS_THIS_REDIS), redis);
     plan->vip_id = vip_id ? vip_id : unused_id(cib, "floating-ip");
 }
 
@@ -161,7 +160,7 @@ static void survey_front(struct plan *plan, const struct cluster_status *cib)
         cib, CONFIGURATION "//primitive[@id='%s'][self::*" CIB_REQUIRES_QUORUM "]", haproxy);
     bool has_slow_vip =
         vip_id && !cluster_status_has(cib, OUR_RESOURCE "[@id='%s']", "vrrp", vip_id);
-    bool has_vip_on_primary = cluster_status_has(cib, VIP_COLOCATION(OUR_RESOURCE), "redis");
+    bool has_vip_on_primary = cluster_status_has(cib, VIP_COLOCATION(IS_OURS), "redis");
 
     if (str_eq(token, pacemaker_param(cib, haproxy, "reload_token")))
         token = text_format("%s-again", token);
@@ -295,10 +294,10 @@ static void survey_requires(struct plan *plan, const struct cluster_status *cib)
     const char *services =
         text_format(CONFIGURATION "//primitive[@id='%s' or @id='%s' or @id='%s']", redis,
                     plan->sentinel.primitive, haproxy);
-    const char *readers = text_format(
-        CONFIGURATION "//primitive[@id = //rsc_location[@id = concat(@rsc, '-on-servers')]"
-                      "[.//expression/@attribute='%s-status']/@rsc]",
-        redis);
+    const char *readers =
+        text_format("id(//rsc_location[@id = concat(@rsc, '-on-servers')]"
+                    "[.//expression/@attribute='%s-status']/@rsc)/self::primitive",
+                    redis);
     const char *endpoints = text_format("%s | %s", text_own(cib_endpoints_xpath(redis, true)),
                                         text_own(cib_endpoints_xpath(haproxy, false)));
 

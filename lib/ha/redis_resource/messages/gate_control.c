@@ -16,7 +16,7 @@
 constexpr int REPLY_MAX = 2048;
 
 /* The argument of each %s is the resource's ID. `pcs resource ban` creates IDs with "cli-". */
-#define CLONE "//resources/*[.//primitive/@id='%s']"
+#define CLONE CIB_PRIMITIVE "/ancestor::*[parent::resources]"
 #define BANS                                                                                       \
     "//rsc_location[@rsc='%s' or @rsc=" CLONE "/@id][@score='-INFINITY']"                          \
     "[not(@role) or @role='Started'][not(starts-with(@id, 'cli-'))]"
