@@ -26,12 +26,14 @@ class SetupCluster(Cluster):
     """Runs the `setup` command under a heading of a document, and then the steps that it prints."""
 
     writes_port = REDIS
+    reuses_result = True  # See run_setup().
 
     def __init__(self, lab, document, heading, replacements=None):
         (command,) = commands(document, heading)
         for documented, actual in (replacements or {}).items():
             command = command.replace(documented, actual)
-        result = run_setup(lab, command, reuses_result=True)
+        result = run_setup(lab, command, reuses_result=self.reuses_result)
+        self.load_s = result.load_s
         directory = lab.state_dir.path / "files"
         directory.mkdir(mode=0o700)
         for name, text in result.files.items():

@@ -2,6 +2,7 @@
 """Runs `redis-ha setup`, and then the numbered steps that it prints."""
 
 import re
+import time
 from dataclasses import dataclass
 
 from cluster.helpers.example import DEVICES, with_fencing
@@ -22,6 +23,7 @@ class SetupResult:
     output: str  # Standard error of `setup`
     files: dict  # The text of each generated file, by name
     script: str  # Its standard output
+    load_s: float  # The time that it took to load the script
 
 
 def run_setup(lab, command, has_fence_device=True, reuses_result=False, nodes=None):
@@ -46,15 +48,17 @@ def run_setup(lab, command, has_fence_device=True, reuses_result=False, nodes=No
         proxies = [node.name for node in lab.proxies]
         text = with_fencing(text, example, proxies) if has_fence_device else _without_fencing(first, text)
         first.write(f"{SETUP_DIR}/{name}", text)
+    began = time.monotonic()
     if reuses_result and load == f"sh {name}":
         apply_script(first, f"{SETUP_DIR}/{name}")
     else:
         first.run(f"cd {SETUP_DIR} && {load}", timeout=TIMEOUT)
+    load_s = time.monotonic() - began
     password = "".join(re.findall(r"^password (.*)$", first.read("/etc/redis-ha/auth"), re.M))
     secrets = first.output("sed -n 's/^[a-z_]*password //p' /etc/redis-ha/*auth")
     for node in nodes:
         node.run(f"cd {SETUP_DIR} && {remove} && ! grep -rFf - .", input=secrets)
-    return SetupResult(address, password, output, files, first.read(f"{SETUP_DIR}/{name}"))
+    return SetupResult(address, password, output, files, first.read(f"{SETUP_DIR}/{name}"), load_s)
 
 
 def extend_setup(lab, command):
