@@ -462,7 +462,7 @@ int attr_count_others(const char *node, const char *name, const char *ignored_va
                       struct deadline deadline, size_t *count)
 {
     cleanup_free char *path =
-        xasprintf("//node_state[@uname!='%s']" TRANSIENT_PAIRS "[@name='%s' and "
+        xasprintf("//node_state[@uname!='%s']/transient_attributes/*/nvpair[@name='%s' and "
                   "@value!='' and @value!='%s']",
                   node, name, ignored_value);
     cleanup_strlist struct strlist values = {};

@@ -39,8 +39,6 @@ const char *effective_program(void);
 /* This selects the elements of its document that id() must find. */
 #define EFFECTIVE_INDEXED "//configuration/resources//*[@id]"
 
-/* This leads from a <node_state> of the CIB to its attributes. */
-#define TRANSIENT_PAIRS "/transient_attributes/*/nvpair"
 /* Sets the value of an nvpair. This is a visitor for xml_find(). */
 void xml_set_value(xmlNode *nvpair, void *value);
 

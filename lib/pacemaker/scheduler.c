@@ -82,7 +82,7 @@ static void get_version(xmlNode *root, char version[VERSION_SIZE])
 static bool move_scores(const struct scheduler *scheduler, xmlDoc *document)
 {
     cleanup_free char *promoted = xasprintf(
-        "//node_state" TRANSIENT_PAIRS "[@name='master-%s'][@value='%s' or @value='%s']",
+        "//node_state/transient_attributes/*/nvpair[@name='master-%s'][@value='%s' or @value='%s']",
         scheduler->query.resource, scheduler->query.best_score, scheduler->query.step_down_score);
     cleanup_free char *own = xasprintf("//node_state[@uname='%s']//nvpair[@name='master-%s']",
                                        scheduler->query.node, scheduler->query.resource);
@@ -209,7 +209,7 @@ static bool is_role_urgent(const struct scheduler *scheduler, xmlDoc *cib)
     cleanup_free char *own = xasprintf("//node_state[@uname='%s']//nvpair[@name='master-%s']",
                                        query->node, query->resource);
     cleanup_free char *others =
-        xasprintf("//node_state" TRANSIENT_PAIRS
+        xasprintf("//node_state/transient_attributes/*/nvpair"
                   "[@name='master-%s'][@value!='-INFINITY'][@value!='-1000000']",
                   query->resource);
     cleanup_free char *input = nullptr;
