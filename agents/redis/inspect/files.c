@@ -334,8 +334,8 @@ static void add_subject(const char *list, const struct difference *difference,
                           difference->name));
 }
 
-/* Reports what only the local server has, and what its node's operator must save. */
-static void find_unsaved(const struct comparison *own, struct strlist *reply)
+/* Handles what only the local server has. A server must not choose its next address or files. */
+static void plan_own_edits(const struct comparison *own, struct strlist *reply)
 {
     cleanup_differences struct differences list = {};
 
@@ -345,7 +345,12 @@ static void find_unsaved(const struct comparison *own, struct strlist *reply)
         if (can_be_saved(difference) || is_due_to_update(own, difference) ||
             observe_difference(own, difference) == CONFIG_CHANGE_IN_FILES)
             continue;
-        add_left(difference, "that has to be edited on each node", reply);
+        if (difference->subject == DIFFERENCE_SETTING && setting_is_of_process(difference->name)) {
+            add_subject(INSPECT_FILES_EDITED, difference, reply);
+            lines_add_edit(own->running, difference, reply);
+        } else {
+            add_left(difference, "that has to be edited on each node", reply);
+        }
     }
 }
 
@@ -373,7 +378,7 @@ void files_plan_edits(const struct strlist *request, const struct running_config
             lines_add_edit(source, difference, reply);
         }
     }
-    find_unsaved(&own, reply);
+    plan_own_edits(&own, reply);
     config_history_close(own.history, &unused);
     running_config_clear(&own.files);
     running_config_clear(&wanted.files);

@@ -34,11 +34,11 @@ static bool is_acl_line(const struct strlist *words)
 static bool may_be_saved(const struct strlist *words)
 {
     static const char *const directives[] = {"include", "loadmodule", "rename-command", nullptr};
-    const char *key = words->item[0];
+    cleanup_free char *key = redis_conf_canonical_key(words->item[0]);
 
-    return str_matches(key, "^[a-z0-9][A-Za-z0-9._-]*$") &&
-           !str_is_one_of(text_own(redis_conf_canonical_key(key)), directives) &&
-           setting_is_shared(text_own(redis_conf_canonical_key(key)));
+    if (!str_matches(key, "^[a-z0-9][a-z0-9._-]*$") || str_is_one_of(key, directives))
+        return false;
+    return setting_is_shared(key) || setting_is_of_process(key);
 }
 
 static const char *add_edits(struct conf_edit *edit, const struct strlist *edits)

@@ -8,7 +8,7 @@ import pytest
 
 from cluster.helpers.backup_kit import BACKUPS, DATA, LONG, QUERY_FILE, show
 from documents import commands
-from valkey import named
+from valkey import SERVER, named
 
 pytestmark = pytest.mark.profiles("durable")
 GUIDE = "docs/how-to/backup.md"
@@ -97,6 +97,7 @@ def test_a_wrong_del_is_repaired_without_losing_later_writes(cluster, node):
     output = node.output(re.sub("'.*'", f"'{moment}'", command), timeout=LONG)
     assert "omits 2 later writes" in output, output
     steps = "\n".join(map(named, commands(GUIDE, "Bring back some keys")))
+    steps = re.sub("(chown|-u) redis ", rf"\1 {SERVER} ", steps)
     node.run("set -e\n" + steps.replace(f"{BACKUPS}/FILE", path_in(output)), timeout=60)
     assert cluster.via_vip_retrying("HSTRLEN", "KEY", "field") == str(len(LOOKALIKE) + 3)
     assert cluster.via_vip_retrying("GET", "later") == "stays"

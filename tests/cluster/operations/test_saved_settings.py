@@ -10,10 +10,12 @@ from cluster.helpers.findings import finding_ids, wait_finding
 from cluster.helpers.outages import power_cycle_all
 from cluster.helpers.setup_cluster import CONF
 from documents import commands
+from valkey import named
 
 pytestmark = pytest.mark.profiles("durable")
 GUIDE, INCLUDED = "docs/how-to/sync.md", "/etc/redis/conf.d/site.conf"
 SECRET = "never-shown"
+TITLE = '{title} it\'s "one"\nvalue'
 DIFFERENCES = {"settings-not-saved", "users-not-saved", "files-differ", "edits-not-applied"}
 
 
@@ -108,11 +110,13 @@ def test_settings_and_users_survive_a_power_failure(unfenced, restored_files):
     run(cluster, "cli", "ACL", "DELUSER", "old")
     run(cluster, "cli", "CONFIG", "SET", "hz", "12", "save", "900 1 60 5", "notify-keyspace-events", "Ex")
     run(cluster, "cli", input=f"""ACL SETUSER app on >{SECRET} "~it's:\\"*" ~ü* +get\n""")
+    for name in cluster.names:
+        run(cluster, "cli", "--node", name, "CONFIG", "SET", "proc-title-template", TITLE)
     preview = run(cluster, "sync", "--save", "--dry-run")
     assert "n3:   - hz 11\nn3:   + hz 12\n" in preview and "n1:   + user app on " in preview
     assert texts(cluster) == before and setting(cluster, "hz") == {"11", "12"}
     output = run(cluster, "sync", "--save", "--yes")
-    assert f"n1: saved {INCLUDED}" in output and "awaits a restart" in output
+    assert named(f"n1: saved {INCLUDED}") in output and "awaits a restart" in output
     for command in commands(GUIDE, "Change a setting or a user"):
         cluster.node("n3").run(command.replace("--save", "--save --yes"), timeout=120)
     users = run(cluster, "cli", "ACL", "LIST")
@@ -124,7 +128,7 @@ def test_settings_and_users_survive_a_power_failure(unfenced, restored_files):
         assert node.output(["od", "-c", INCLUDED]) == node.output(
             ["od", "-c"], input="# Ours.\r\nhz 12\r\nuser kept on nopass +ping"
         )
-        assert node.output(["stat", "-c", "%a %U:%G", CONF, INCLUDED]) == "640 root:redis\n440 redis:redis"
+        assert node.output(["stat", "-c", "%a %U:%G", CONF, INCLUDED]) == named("640 root:redis\n440 redis:redis")
         assert node.run(["grep", "-rsF", SECRET, "/var/log", "/run/redis-ha", "/etc/redis"], check=False).stdout == ""
     assert DIFFERENCES & set(finding_ids(cluster, "n1", "check")) == {"edits-not-applied"}
 
@@ -136,6 +140,7 @@ def test_settings_and_users_survive_a_power_failure(unfenced, restored_files):
         {"900 1 60 5"},
         {"20"},
     ]
+    assert setting(cluster, "proc-title-template") == {TITLE}
     for name in cluster.names:
         found = cluster.redis(name, "ACL", "LIST")
         assert sorted(found.split()) == sorted(users.split()) and "user old " not in found

@@ -117,6 +117,8 @@ bool setting_is_alias(const char *name, const struct running_config *config);
 bool setting_is_set_by_watch(const char *name);
 /* Returns true if redis-watch chooses the value unless the files do. */
 bool setting_has_cluster_default(const char *name);
+/* Returns true for a setting of one node that is neither an address, a path nor a login. */
+bool setting_is_of_process(const char *name);
 /* Returns false for a setting that belongs to one node or to redis-watch. */
 bool setting_is_shared(const char *name);
 /* Returns true if the replica's value of this setting, which differs, is worse for clients. */

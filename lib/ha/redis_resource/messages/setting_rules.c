@@ -20,17 +20,21 @@ static bool matches_any(const char *name, const char *const *patterns)
 }
 #define matches(name, ...) matches_any(name, (const char *const[]){__VA_ARGS__, nullptr})
 
+bool setting_is_of_process(const char *name)
+{
+    return matches(name, "daemonize", "supervised", "syslog-*", "*cpulist", "io-threads*",
+                   "*proc-title*", "oom-score-adj*", "ignore-warnings");
+}
+
 static bool is_per_node(const char *name)
 {
     bool is_address = matches(name, "bind*", "port", "tls-port", "unixsocket*", "*announce*",
                               "rdma-*", "socket-mark-id", "availability-zone", "cluster-*");
     bool is_path = matches(name, "dir", "*filename", "appenddirname", "aclfile", "logfile",
                            "pidfile", "tls-*-file", "tls-*-file-pass", "tls-*-dir");
-    bool is_process = matches(name, "daemonize", "supervised", "syslog-*", "*cpulist",
-                              "io-threads*", "*proc-title*", "oom-score-adj*", "ignore-warnings");
     bool is_upstream = matches(name, "replicaof", "masterauth", "masteruser");
 
-    return is_address || is_path || is_process || is_upstream;
+    return is_address || is_path || setting_is_of_process(name) || is_upstream;
 }
 
 /* See apply_settings() in watch/monitor/poller.c, and watch/server/commands.c. */
