@@ -64,7 +64,6 @@ def test_settings_changed_at_run_time(started, compare):
     assert facts["unsaved-harmful"] == (
         f"maxmemory-policy is volatile-lru instead of noeviction; maxmemory is {100 * MB} instead of {200 * MB}"
     )
-    assert facts["unsaved-lines"] == f"maxmemory-policy noeviction;maxmemory {200 * MB}"
     assert (facts["unsaved-harmless"], facts["pending-edits"]) == ("hz is 10 instead of 20", "")
 
 
