@@ -1154,7 +1154,7 @@ static void report_reason(const char *name, char *reason)
     X(no_seccomp, OK, "sandbox-incomplete lacks_seccomp=yes", report(n3, "sandbox-lacks=seccomp ")) \
     X(one_password, OK, "clients-are-administrators nodes=n3", \
       report(n2, "default-is-admin=0"); report(n3, "default-is-admin=1")) \
-    X(remedy_for_a_restricted_user, OK, "persistence-disabled server=n3 has_own_user=yes", \
+    X(remedy_for_a_restricted_user, OK, "persistence-disabled server=n3 login=default", \
       report(n3, "saves=0\nown-user=1")) \
     X(large_maxmemory, OK, "maxmemory-too-high value=2846mb", report(n3, "limit=6000000000")) \
     X(maxmemory_leaves_nothing_to_the_system, OK, "maxmemory-too-high node=n3", \

@@ -280,8 +280,8 @@ const char *redis_cli_program(const struct facts_node *node)
 /* A user that was made for the cluster alone may lack the permission for a remedy. */
 struct finding *set_redis_cli(struct finding *finding, const struct facts_node *node)
 {
-    finding_set(finding, "server", node->name, "has_own_user",
-                finding_flag(facts_selfcheck(node)->has_own_user));
+    finding_set(finding, "server", node->name, "login",
+                facts_selfcheck(node)->has_own_user ? "default" : nullptr);
     return finding;
 }
 

@@ -64,7 +64,7 @@ def test_the_remedy_appends_to_the_real_file(tutorial):
     tutorial.redis("n1", "CONFIG", "SET", "save", "")
     for command in re.findall(r"^ {17}(.*save .*)$", tutorial.check(), re.M):
         tutorial.shell("n1", command)
-    assert tutorial.node("n1").read(CONF).endswith("\nsave 3600 1\nsave 300 100\nsave 60 10000\n")
+    assert tutorial.node("n1").read(CONF).endswith("\nsave 900 1\nsave 300 10\nsave 60 10000\n")
     assert tutorial.node("n1").output(f"stat -c '%U %a' {CONF}") == "root 640"
 
 
