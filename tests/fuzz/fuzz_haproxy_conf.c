@@ -5,8 +5,14 @@
  */
 #include "fuzz.h"
 
+#include "agents/haproxy/server/alert.h"
+#include "agents/haproxy/server/backends.h"
 #include "agents/haproxy/server/bypass.h"
-#include "agents/haproxy/server/configuration.c"
+#include "agents/haproxy/server/configuration.h"
+#include "agents/haproxy/server/variables.h"
+#include "lib/base/file.h"
+#include "lib/base/str.h"
+#include <string.h>
 #include <sys/mman.h>
 
 static const struct route sample = {.resource = "redis",
@@ -51,7 +57,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     cleanup_free char *path = xasprintf("/proc/self/fd/%d", fd), *text = xcalloc(1, size + 1);
     const struct haproxy_params params = {.config = path};
     cleanup_free char *checksum = nullptr, *unset = nullptr, *alert = nullptr;
-    cleanup_strlist struct strlist set = {};
+    /* No program evaluates the conditions, so every branch counts. */
+    const struct haproxy_server server = {.context = &(struct ocf_context){}, .binary = "/"};
+    cleanup_strlist struct strlist files = {};
 
     memcpy(text, data, size);
     alert = haproxy_alert(text, 0);
@@ -62,7 +70,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     check_sections(&params);
     check_generated(text);
     checksum = haproxy_config_checksum(&params);
-    unset = search_lines(&params, find_unset_variable, &set);
+    strlist_append(&files, path, nullptr);
+    unset = haproxy_find_unset_variable(&server, &files);
     if (!checksum || (unset && !str_starts(unset, path)))
         abort();
     return 0;
