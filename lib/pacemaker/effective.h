@@ -42,10 +42,11 @@
 #define EFFECTIVE_PROGRAM "redis-ha-cib"
 
 /* These take the ID of a primitive. A constraint may name it, its group or its clone. */
-#define CIB_PRIMITIVE "id('%s')/self::primitive"
-#define CIB_OWN_IDS   CIB_PRIMITIVE "/ancestor-or-self::*/@id"
+#define CIB_PRIMITIVE      "id('%s')/self::primitive"
+#define CIB_OWN_IDS        CIB_PRIMITIVE "/ancestor-or-self::*/@id"
+#define CIB_ITS_PRIMITIVES "/descendant-or-self::primitive"
 /* Selects the primitives in the resources whose IDs the expression `ids` selects. */
-#define CIB_PRIMITIVES_IN(ids) "id(" ids ")/descendant-or-self::primitive"
+#define CIB_PRIMITIVES_IN(ids) "id(" ids ")" CIB_ITS_PRIMITIVES
 
 /* XPath predicates for a VALUE. An invalid boolean is neither true nor false. */
 #define CIB_IS_TRUE  "[@boolean='true']"

@@ -45,7 +45,7 @@ constexpr int SENTINEL_PORT = 26379;
 #define IS_THIS_REDIS "[@provider='redis-ha' and @type='redis' and @id='%s']"
 
 /* A colocation with such a resource, or with the clone or group that contains it. */
-#define COLOCATION_WITH(predicate) "//rsc_colocation[" CIB_PRIMITIVES_IN("@with-rsc") predicate "]"
+#define COLOCATION_WITH(predicate) "//rsc_colocation[id(@with-rsc)" CIB_ITS_PRIMITIVES predicate "]"
 #define WITH_HAPROXY               COLOCATION_WITH("[@provider='redis-ha' and @type='haproxy']")
 
 #define IS_VIP "[starts-with(@type, 'IPaddr') or (@provider='redis-ha' and @type='vrrp')]"
