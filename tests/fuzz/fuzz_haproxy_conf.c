@@ -51,6 +51,12 @@ static void check_generated(const char *text)
             abort();
 }
 
+/* Such a message is about a reference between two proxies, and quotes no line. */
+static bool names_proxies(const char *alert)
+{
+    return str_matches(alert, "^(zero-warning: )?([Pp]roxy|frontend|backend) '[^[]*$");
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     cleanup_close int fd = memfd_create("haproxy.cfg", 0);
@@ -63,7 +69,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     memcpy(text, data, size);
     alert = haproxy_alert(text, 0);
-    if (accepted("alert", alert) && strpbrk(alert, "\r\n\"<"))
+    if (accepted("alert", alert) && strpbrk(alert, names_proxies(alert) ? "\r\n" : "\r\n\"<"))
         abort();
     if (write(fd, data, size) != (ssize_t)size)
         return 0;
