@@ -112,6 +112,10 @@ def test_file_beyond_the_limit_is_refused(proxy, more):
         ("tcp-check send AUTH hunter", "'tcp-check send' : expects"),
         ("server s 127.0.0.1:1 agent-send AUTH hunter", "haproxy.cfg:"),
         ("hunter2", "unknown keyword"),
+        ("hunter", "unknown keyword"),
+        ("hunter and more", "unknown keyword"),
+        ("server s redis://:hunter@127.0.0.1:x", "haproxy.cfg:"),
+        ("bind app:hunter@127.0.0.1:x", "haproxy.cfg:"),
     ],
 )
 def test_error_of_haproxy_is_shown_without_passwords(proxy, line, shown):

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Fuzzes the input as a haproxy.cfg, as the generated backends and as HAProxy's error output. An
- * extracted alert must be a single line without quoted values.
+ * extracted alert must be a single line. It names no readable file here, so it must have no quoted
+ * value either. tests/agent/test_haproxy_files.py covers the alerts about real files.
  */
 #include "fuzz.h"
 

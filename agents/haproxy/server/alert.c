@@ -54,9 +54,14 @@ static bool has_no_secret(const char *message, const struct strlist *line)
         return !strchr(message, '[') && str_matches(message, "^([Pp]roxy|frontend|backend) '");
     if (strlist_contains(line, "agent-send") || strlist_contains(line, "httpchk"))
         return false;
+    for (size_t i = 0; i < line->count; i++) {
+        if (str_matches(line->item[i], ":.*@")) /* This is USER:PASSWORD@HOST. */
+            return false;
+    }
     if (str_is_one_of(line->item[0], harmless))
         return true;
-    if (!str_matches(line->item[0], KEYWORD))
+    /* A password may have slipped onto its own line, so the word must resemble a keyword. */
+    if (line->count < 2 || !str_matches(line->item[0], KEYWORD) || !strstr(message, "did you mean"))
         return false;
 
     cleanup_free char *misspelled = xasprintf("] : unknown keyword '%s' in '", line->item[0]);
