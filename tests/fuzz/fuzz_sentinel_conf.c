@@ -6,18 +6,19 @@
 #include "fuzz.h"
 
 #include "agents/sentinel/server/file.c"
+#include "lib/redis/conf_text.h"
 #include <sys/mman.h>
 
 static const char marker[] = "# Written by ocf:redis-ha:sentinel";
 
 static void check_line(const char *line)
 {
-    char key[32] = "", directive[32] = "";
+    cleanup_strlist struct strlist words = {};
 
-    /* The server skips a vertical tab or form feed before a word, but neither ends one. */
-    (void)sscanf(line, " %31[^ \t\r] %31[^ \t\r]", key, directive);
-    if (strcasecmp(key, "sentinel") == 0 &&
-        (strcasecmp(directive, "myid") == 0 || strcasecmp(directive, "known-sentinel") == 0))
+    (void)redis_conf_split_line(line, &words);
+    if (words.count < 2 || strcasecmp(words.item[0], "sentinel") != 0)
+        return;
+    if (strcasecmp(words.item[1], "myid") == 0 || strcasecmp(words.item[1], "known-sentinel") == 0)
         abort();
 }
 
@@ -29,7 +30,8 @@ static void check_file(const struct sentinel_server *server, const struct sentin
     size_t length;
     FILE *out = open_memstream(&text, &length);
 
-    if (copy_config(server, redis, out))
+    if (redis_conf_walk(server->params->config, nullptr, copy_line,
+                        &(struct copy){server, redis, out}))
         abort();
     write_managed_settings(server, redis, config, out);
     fclose(out);
