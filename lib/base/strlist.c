@@ -153,6 +153,16 @@ char *shell_next_word(const char **cursor, bool comments)
     return read_token(cursor, delimiters);
 }
 
+void strlist_split_at_spaces(const char *text, struct strlist *list)
+{
+    while (*(text += strspn(text, " "))) {
+        size_t length = strcspn(text, " ");
+
+        strlist_add(list, xstrndup(text, length));
+        text += length;
+    }
+}
+
 void strlist_split(const char *text, struct strlist *list)
 {
     char *string;

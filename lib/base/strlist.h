@@ -43,6 +43,8 @@ char *strlist_join(const char *const *items, const char *separator, const char *
 char *shell_next_word(const char **cursor, bool comments);
 /* Splits `text` into shell tokens and appends them to the list. */
 void strlist_split(const char *text, struct strlist *list);
+/* Appends the words between the spaces of `text`. Quotes and backslashes have no meaning. */
+void strlist_split_at_spaces(const char *text, struct strlist *list);
 
 /*
  * Quotes a string, if necessary, so that it can be pasted into a shell. The caller frees the

@@ -34,7 +34,7 @@ static bool has_acl_file(const struct redis_conf *conf)
     return redis_conf_value(conf, "aclfile");
 }
 
-bool conf_edit_is_acl_file(const struct redis_conf *conf, size_t file)
+static bool is_the_acl_file(const struct redis_conf *conf, size_t file)
 {
     return has_acl_file(conf) && file + 1 == redis_conf_files(conf)->count;
 }
@@ -205,7 +205,7 @@ static void edit_line(const struct conf_edit *edit, struct output *output,
     struct change *change;
     bool is_in_effect;
 
-    split(line, conf_edit_is_acl_file(edit->conf, place.file), &words);
+    split(line, is_the_acl_file(edit->conf, place.file), &words);
     change = find_change(edit, &words);
     is_in_effect = change && (change->is_acl || (change->place.file == place.file &&
                                                  change->place.number == place.number));
@@ -234,7 +234,7 @@ char *conf_edit_apply(struct conf_edit *edit, size_t file, const char *text,
         edit_line(edit, &output, place, line);
     }
     for (struct change *change = edit->first; change; change = change->next) {
-        bool belongs_here = change->is_acl && conf_edit_is_acl_file(edit->conf, file);
+        bool belongs_here = change->is_acl && is_the_acl_file(edit->conf, file);
 
         if (!change->is_applied && (belongs_here || file == 0))
             write_change(&output, change);
@@ -264,7 +264,7 @@ static void write_includes(const struct redis_conf *conf, size_t parent, const c
 char *conf_edit_redirect(const struct redis_conf *conf, size_t file, const char *text,
                          const char *directory)
 {
-    bool is_acl_file = conf_edit_is_acl_file(conf, file);
+    bool is_acl_file = is_the_acl_file(conf, file);
     char *result = nullptr;
     size_t size;
     FILE *out = xopen_memstream(&result, &size);

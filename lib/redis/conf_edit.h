@@ -31,9 +31,6 @@ bool conf_edit_add(struct conf_edit *edit, const struct strlist *words);
 char *conf_edit_apply(struct conf_edit *edit, size_t file, const char *text,
                       struct strlist *changes);
 
-/* Returns true if that file of redis_conf_files() is the ACL file. */
-bool conf_edit_is_acl_file(const struct redis_conf *conf, size_t file);
-
 /*
  * Returns the text of a file in which each `include` names the file's copy instead, and which the
  * caller frees with secret_free(). The copy of a file is DIRECTORY/INDEX.

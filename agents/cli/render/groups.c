@@ -101,23 +101,14 @@ bool group_of(const struct view *view, const struct finding *finding, struct gro
     return true;
 }
 
-static bool ends_with(const char *text, const char *suffix)
-{
-    size_t length = strlen(text);
-
-    return length >= strlen(suffix) && !strcasecmp(text + length - strlen(suffix), suffix);
-}
-
 /* Names several nodes so that a sentence about one node stays grammatical after `before`. */
 static const char *name_nodes(const struct group *group, const char *before)
 {
-    const char *words = text_format(" %s", before);
-
-    if (!*before || ends_with(words, ". "))
+    if (str_matches(before, "(^|[.] )$"))
         return text_format("Each of %s", group->nodes);
-    if (ends_with(words, " on "))
+    if (str_matches(before, "(^| )[Oo]n $"))
         return group->nodes;
-    if (ends_with(words, " if ") || ends_with(words, " before ") || ends_with(words, "over to "))
+    if (str_matches(before, "((^| )([Ii]f|[Bb]efore)|[Oo]ver to) $"))
         return group->any_node;
     return text_format("each of %s", group->nodes);
 }

@@ -185,13 +185,13 @@ static const char *test_replacement(const struct trial *trial)
 
 static const char *run_trial(struct trial *trial)
 {
-    char directory[] = "/tmp/redis-ha-trial.XXXXXX";
-    const char *problem;
+    const char *directory, *problem;
 
     if (!trial->dump.server.binary)
         return "the lines cannot be tested, because neither Redis nor Valkey is installed";
-    if (!mkdtemp(directory) || chmod(directory, 0711) < 0)
-        return text_format("cannot create a directory for the test in /tmp: %s", strerror(errno));
+    problem = scratch_make_trial_directory(&directory);
+    if (problem)
+        return problem;
     trial->config_copy = text_format("%s/config", directory);
     trial->acl_copy = text_format("%s/users", directory);
     problem = write_copies(trial);

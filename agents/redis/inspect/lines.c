@@ -26,15 +26,6 @@ static void add_line(const char *key, char *const *words, size_t count, struct s
     strlist_add_value(reply, INSPECT_FILES_LINE, line);
 }
 
-static void split_at_spaces(const char *text, struct strlist *words)
-{
-    cleanup_secret char *copy = xstrdup(text);
-    char *state = nullptr;
-
-    for (char *word = strtok_r(copy, " ", &state); word; word = strtok_r(nullptr, " ", &state))
-        strlist_append(words, word, nullptr);
-}
-
 /* `rules` is NULL if the server has no such user or role. */
 static void add_definition(const char *kind, const char *name, const char *rules,
                            struct strlist *reply)
@@ -42,7 +33,7 @@ static void add_definition(const char *kind, const char *name, const char *rules
     cleanup_secrets struct strlist words = {};
 
     strlist_append(&words, name, nullptr);
-    split_at_spaces(rules ? rules : "", &words);
+    strlist_split_at_spaces(rules ? rules : "", &words);
     add_line(kind, words.item, words.count, reply);
 }
 
@@ -82,7 +73,7 @@ static void add_setting(const struct running_config *server, const char *name,
     size_t count;
 
     if (str_eq(name, "save") || str_eq(name, "client-output-buffer-limit"))
-        split_at_spaces(value, &parts);
+        strlist_split_at_spaces(value, &parts);
     if (!parts.count)
         strlist_append(&parts, value, nullptr);
     for (size_t i = 0; i < parts.count; i++)

@@ -292,15 +292,6 @@ static void add_user_reset(const struct target *target, const char *name, const 
         strlist_append(command, "clearselectors", nullptr);
 }
 
-static void add_rules(const char *rules, struct strlist *command)
-{
-    cleanup_secret char *copy = xstrdup(rules);
-    char *state = nullptr;
-
-    for (char *rule = strtok_r(copy, " ", &state); rule; rule = strtok_r(nullptr, " ", &state))
-        strlist_add(command, xstrdup(rule));
-}
-
 /* Builds the command that removes a difference. The server applies all of its rules or none. */
 static void build_command(const struct sync *run, const struct target *target,
                           const struct difference *difference, struct strlist *command)
@@ -316,12 +307,12 @@ static void build_command(const struct sync *run, const struct target *target,
     } else if (is_role) {
         /* A role does not accept `reset`. */
         strlist_append(command, "ACL", "SETROLE", name, nullptr);
-        add_rules("resetkeys resetchannels alldbs -@all clearselectors", command);
-        add_rules(running_config_role(&run->source, name), command);
+        strlist_split_at_spaces("resetkeys resetchannels alldbs -@all clearselectors", command);
+        strlist_split_at_spaces(running_config_role(&run->source, name), command);
     } else {
         strlist_append(command, "ACL", "SETUSER", name, nullptr);
         add_user_reset(target, name, running_config_user(&run->source, name), command);
-        add_rules(running_config_user(&run->source, name), command);
+        strlist_split_at_spaces(running_config_user(&run->source, name), command);
     }
 }
 

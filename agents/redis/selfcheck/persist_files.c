@@ -9,6 +9,7 @@
 #include "lib/base/untrusted.h"
 #include "lib/ha/redis_resource/messages/config_save.h"
 #include "lib/ha/redis_resource/messages/differences.h"
+#include "lib/ha/scratch/scratch.h"
 #include "lib/redis/conf_edit.h"
 #include "lib/redis/conf_text.h"
 #include <errno.h>
@@ -155,16 +156,15 @@ const char *persist_files_check(struct persist_files *files, const struct redis_
 
 const char *persist_files_copy(struct persist_files *files, const struct redis_server *server)
 {
-    char directory[] = "/tmp/redis-ha-trial.XXXXXX";
+    const char *problem = scratch_make_trial_directory(&files->copies);
     int rc = 0;
 
-    if (!mkdtemp(directory) || chmod(directory, 0711) < 0)
-        return text_format("cannot create a directory for the test in /tmp: %s", strerror(errno));
-    files->copies = text_format("%s", directory);
+    if (problem)
+        return problem;
     for (size_t i = 0; !rc && i < files->count; i++) {
-        const char *path = text_format("%s/%zu", directory, i);
+        const char *path = text_format("%s/%zu", files->copies, i);
         cleanup_secret char *text =
-            conf_edit_redirect(server->conf, i, files->file[i].text, directory);
+            conf_edit_redirect(server->conf, i, files->file[i].text, files->copies);
 
         rc = file_write_unsynced(path, text, 0400);
         if (!rc && chown(path, server->privileges.uid, server->privileges.gid) < 0)

@@ -398,6 +398,16 @@ const char *scratch_make_directory(const struct dump *dump, const char *purpose,
     return mkdir(*path, 0700) < 0 ? text_format("%s: %s", *path, strerror(errno)) : nullptr;
 }
 
+const char *scratch_make_trial_directory(const char **path)
+{
+    char directory[] = "/tmp/redis-ha-trial.XXXXXX";
+
+    if (!mkdtemp(directory) || chmod(directory, 0711) < 0)
+        return text_format("cannot create a directory for the test in /tmp: %s", strerror(errno));
+    *path = text_format("%s", directory);
+    return nullptr;
+}
+
 static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *position)
 {
     (void)remove(path);

@@ -74,6 +74,11 @@ struct scratch_result scratch_test_replay(const struct dump *dump);
  */
 const char *scratch_make_directory(const struct dump *dump, const char *purpose, int64_t size,
                                    const char **path);
+/*
+ * Creates a directory of root's in /tmp, for copies of the configuration that a scratch server is
+ * to read. Returns NULL and sets *path, or returns the problem. Neither is freed.
+ */
+const char *scratch_make_trial_directory(const char **path);
 /* Removes a directory as Redis's user, with any files that a module has created there. */
 void scratch_remove_directory(const struct redis_server *server, const char *directory);
 
