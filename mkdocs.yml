@@ -47,53 +47,23 @@ markdown_extensions:
       permalink: true
 
 nav:
-  - Home: index.md
-  - Tutorial: tutorial.md
-  - Concepts:
-      - concepts/architecture.md
-      - concepts/failover.md
-      - concepts/guarantees.md
-      - concepts/rpo-rto.md
-      - concepts/split-brain.md
-      - concepts/replication.md
-      - concepts/glossary.md
-  - How-to guides:
-      - Deploy:
-          - how-to/setup.md
-          - how-to/proxy-nodes.md
-          - how-to/load-balancer.md
-          - how-to/ansible.md
-          - how-to/clients.md
-          - how-to/frameworks.md
-          - how-to/synchronous.md
-          - how-to/fencing.md
-          - how-to/virtual-ip.md
-          - how-to/sizing.md
-          - how-to/monitoring.md
-          - how-to/ocf-tester.md
-          - how-to/migrate-from-sentinel.md
-          - how-to/migrate-from-heartbeat.md
-      - Secure:
-          - how-to/tls.md
-          - how-to/acl-users.md
-  - Runbooks:
-      - runbooks/index.md
-      - Incidents:
-          - runbooks/alerts.md
-          - troubleshooting.md
-          - runbooks/memory.md
-          - how-to/backup.md
-          - runbooks/second-site.md
-      - Planned work:
-          - how-to/switchover.md
-          - runbooks/move-in.md
-          - how-to/sync.md
-          - how-to/rolling-restart.md
-          - how-to/reboot.md
-          - how-to/nodes.md
-          - how-to/upgrade.md
-          - how-to/haproxy.md
-          - how-to/passwords.md
+  - Start:
+      - index.md
+      - tutorial.md
+      - concepts.md
+      - guarantees.md
+  - Set up:
+      - setup.md
+      - ansible.md
+      - haproxy.md
+      - security.md
+      - clients.md
+      - migration.md
+  - Operate:
+      - troubleshooting.md
+      - runbooks/alerts.md
+      - runbooks/operations.md
+      - runbooks/recovery.md
   - Reference:
       - reference/commands.md
       - reference/findings.md
@@ -102,12 +72,8 @@ nav:
           - reference/haproxy-agent.md
           - reference/sentinel-agent.md
           - reference/vrrp-agent.md
-      - reference/cluster-settings.md
-      - reference/node-attributes.md
-      - reference/json.md
-      - reference/metrics.md
-      - reference/files.md
-      - reference/platforms.md
+      - interfaces.md
+      - platforms.md
       - Examples:
           - crm-examples/README.md
           - crm-examples/three-nodes/README.md
@@ -118,27 +84,10 @@ nav:
       - NEWS.md
   - Internals:
       - dev/architecture.md
-      - Decisions:
-          - dev/protocol.md
-          - dev/daemons.md
-          - dev/timeouts.md
-          - dev/reachability.md
-          - dev/synchronous.md
-          - dev/routing.md
-          - dev/vrrp.md
-          - dev/agents.md
-          - dev/pacemaker.md
-          - dev/cli.md
-          - dev/standby.md
-          - dev/compatibility.md
-          - dev/security.md
-          - dev/membership.md
-      - Evidence:
-          - dev/bench.md
-          - dev/applications.md
-          - dev/field.md
-          - dev/known-defects.md
+      - dev/protocol.md
+      - dev/pacemaker.md
+      - dev/formats.md
+      - dev/bench.md
       - dev/building.md
       - tests/lab/README.md
       - CONTRIBUTING.md
-  - FAQ: faq.md

@@ -14,7 +14,7 @@ from driver.resume import Record
 
 pytest.register_assert_rewrite("cluster.helpers")
 
-KNOWN_DEFECTS = Path(__file__).resolve().parents[1] / "docs/dev/known-defects.md"
+KNOWN_DEFECTS = Path(__file__).resolve().parents[1] / "docs/dev/protocol.md"
 MARKS = (
     "gate: run by `quickstart test` or `quickstart test --extra`, with its first profile, and by `quickstart test --release`",
     "release: run by `quickstart test --release`; tests without either mark need `quickstart test --all`",
@@ -42,7 +42,7 @@ def pytest_configure(config):
 def pytest_itemcollected(item):
     """Rejects an expected failure that could pass unnoticed, or could hide an error in the test itself."""
     for mark in item.iter_markers("xfail"):
-        is_documented = f"## {mark.kwargs.get('reason')}" in KNOWN_DEFECTS.read_text().splitlines()
+        is_documented = f"### {mark.kwargs.get('reason')}" in KNOWN_DEFECTS.read_text().splitlines()
         if not (is_documented and mark.kwargs.get("strict") and mark.kwargs.get("raises")):
             raise pytest.UsageError(
                 f"{item.nodeid}: xfail needs strict=True, raises, and a heading of {KNOWN_DEFECTS} as its reason"

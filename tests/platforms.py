@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Reads the table of docs/reference/platforms.md."""
+"""Reads the table of docs/platforms.md."""
 
 import re
 
 from documents import TOP
 
-DOCUMENT = "docs/reference/platforms.md"
+DOCUMENT = "docs/platforms.md"
 
 
 def table():

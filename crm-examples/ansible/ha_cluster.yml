@@ -1,7 +1,7 @@
 # Variables for the ha_cluster system role. They have NOT BEEN RUN. They were translated from:
 #   redis-ha setup --address 192.0.2.10/24 --profile standard --fast-failover --vrrp
 # That role deletes whatever is not in its variables, so merge these lists with your own, which must
-# include your fence devices. See docs/how-to/ansible.md for the files that the nodes need.
+# include your fence devices. See docs/ansible.md for the files that the nodes need.
 
 ha_cluster_totem:
   options:

@@ -184,7 +184,7 @@ groups:
         annotations:
           runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#a-certificate-expires
           summary: '{{ $labels.resource }}: a certificate expires in {{ $value | humanizeDuration }}.'
-          description: 'Replace it: docs/how-to/tls.md'
+          description: 'Replace it: docs/security.md'
       - alert: RedisHABackupTooOld
         expr: time() - max by (job, resource) (redis_ha_last_backup_time_seconds) > 2 * 86400
         labels:
@@ -203,7 +203,7 @@ groups:
         annotations:
           runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#backups-are-missing
           summary: '{{ $labels.resource }}: no backup has been recorded.'
-          description: 'Schedule backups, or find out why they fail: docs/how-to/backup.md'
+          description: 'Schedule backups, or find out why they fail: docs/runbooks/recovery.md'
       - alert: RedisHAUpdateNeedsRestart
         expr: max by (job, resource, node) (redis_ha_update_needs_restart and on (job, instance, resource) redis_ha:node_state) > 0
         for: 1h

@@ -5,7 +5,7 @@
  * A seccomp filter keeps it from running other programs, and from using kernel interfaces that a
  * server has no use for. Landlock keeps it from changing files outside the paths that were allowed,
  * and from tracing other processes of its user. Reading files and using the network stay possible.
- * A part that the kernel lacks is left out. See docs/dev/security.md.
+ * A part that the kernel lacks is left out. See docs/dev/architecture.md.
  */
 #ifndef RHA_LIB_PROCESS_SANDBOX_H
 #define RHA_LIB_PROCESS_SANDBOX_H

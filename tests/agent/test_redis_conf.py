@@ -14,7 +14,7 @@ from documents import TOP
 from valkey import SERVER
 
 REASON_MAX = 128  # Pacemaker shows this many bytes of an exit reason.
-USERS = re.findall(r"^user (?:ha|copy|sentinel|haproxy) on .*$", (TOP / "docs/how-to/acl-users.md").read_text(), re.M)
+USERS = re.findall(r"^user (?:ha|copy|sentinel|haproxy) on .*$", (TOP / "docs/security.md").read_text(), re.M)
 ACL_RULES = [
     (line, rule)
     for line in USERS[:2]

@@ -17,7 +17,7 @@ from documents import TOP
 PROGRAMS = Path(__file__).with_name("programs")
 PYTHON = "/usr/bin/python3"
 RESTART_DELAY = 0.1  # Seconds, as systemd's default
-GUIDE = "docs/how-to/frameworks.md"
+GUIDE = "docs/clients.md"
 # The section of the guide that has the settings of each framework
 SECTIONS = {
     "sidekiq": "Sidekiq",

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Runs applications and redis_exporter as the users of docs/how-to/acl-users.md. A single server does for that."""
+"""Runs applications and redis_exporter as the users of docs/security.md. A single server does for that."""
 
 import os
 import re

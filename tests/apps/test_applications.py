@@ -9,10 +9,10 @@ from apps.applications import APPLICATIONS, SENTINEL, VIRTUAL_IP, applications_w
 from apps.campaign import PLANNED, Campaign, missed_address_targets, table, total
 from apps.systems import endpoint_of
 
-# These give up when a connection is closed, also under plain Sentinel (see docs/dev/applications.md).
+# These give up when a connection is closed, also under plain Sentinel (see docs/dev/bench.md).
 # redis-py's listen() always does. RQ does if it is in the middle of a command, and may drop its job.
 SUBSCRIBER, RQ = "redis-py subscriber", "RQ"
-# A traceback with this frame means that Celery dropped a task that it had received (see docs/how-to/frameworks.md).
+# A traceback with this frame means that Celery dropped a task that it had received (see docs/clients.md).
 DROPPED_TASK = re.compile(r'kombu/transport/redis.py", line \d+, in append')
 # This one means that RQ's work horse lost its connection before it ran the job.
 DROPPED_JOB = re.compile(r'rq/worker.py", line \d+, in prepare_job_execution')
@@ -102,7 +102,7 @@ def test_default_settings_survive_through_sentinel(system, tmp_path):
 
 def test_documented_timeouts_cure_the_hang_of_sentinel_clients_after_a_lost_node(system, tmp_path, report_figure):
     """When the primary's node loses power, clients with default settings hang, and clients with the
-    timeouts of docs/how-to/frameworks.md resume.
+    timeouts of docs/clients.md resume.
     """
     defaults = endpoint_of(system, heading=SENTINEL)
     documented = endpoint_of(system, heading=SENTINEL, is_documented=True)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Problems that users of these frameworks have reported after a failover of Redis.
 
-docs/dev/applications.md links to each report. A test asserts that the problem does not occur. If the
+docs/dev/bench.md links to each report. A test asserts that the problem does not occur. If the
 cluster cannot prevent it, the test asserts what does hold, and reports the rest as a figure.
 """
 

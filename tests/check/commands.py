@@ -41,7 +41,7 @@ BLOCKS_NOT_RUN = {
     ("README.md", "redis-ha-agents"): "covered by `quickstart test --all`",
     ("docs/dev/building.md", "Fuzzing"): "make check runs a sample",
     ("docs/dev/bench.md", "Run the benchmarks"): "takes an hour",
-    ("docs/dev/applications.md", "Run the suite"): "takes 20 minutes; `quickstart test --all` runs a few events",
+    ("docs/dev/bench.md", "Run the suite"): "takes 20 minutes; `quickstart test --all` runs a few events",
     ("docs/dev/building.md", "Simulation campaigns"): "open-ended; make check runs a sample",
 }
 

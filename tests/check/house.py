@@ -139,11 +139,10 @@ def runbooks():
 
 
 def defects():
-    """Requires the page of known defects to name exactly the scenarios that are expected to fail."""
-    page = Path("docs/dev/known-defects.md")
-    listed = {
-        name for cell in re.findall(r"^\| (`.*?) \|", source.text(page), re.M) for name in re.findall(r"`(.*?)`", cell)
-    }
+    """Requires the list of known defects to name exactly the scenarios that are expected to fail."""
+    page = Path("docs/dev/protocol.md")
+    section = source.text(page).split("\n## Known defects\n")[1].split("\n## ")[0]
+    listed = {name for cell in re.findall(r"^\| (`.*?) \|", section, re.M) for name in re.findall(r"`(.*?)`", cell)}
     failing = {
         path.stem
         for path in source.files()

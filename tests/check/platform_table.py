@@ -13,7 +13,7 @@ import source
 
 ROLE = source.TOP / "crm-examples/ansible/roles/redis_ha"
 TUTORIAL, INSTALL = "docs/tutorial.md", "1. Install the cluster stack and Redis"
-NODES = "docs/how-to/nodes.md"
+NODES = "docs/runbooks/operations.md"
 
 
 def text(path):

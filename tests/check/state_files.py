@@ -7,7 +7,7 @@ from pathlib import Path
 
 import source
 
-PAGE = Path("docs/dev/compatibility.md")
+PAGE = Path("docs/dev/formats.md")
 ROOTS = {"run": "/run/redis-ha", "state": "/var/lib/redis-ha"}
 AGENTS = ("redis", "sentinel", "haproxy", "vrrp")
 EXISTS = ("every", "primary", "synchronous", "sometimes")

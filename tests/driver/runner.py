@@ -18,7 +18,7 @@ from pathlib import Path
 
 from . import results
 
-KNOWN_DEFECTS = "docs/dev/known-defects.md"
+KNOWN_DEFECTS = "docs/dev/protocol.md"
 POLL_S = 0.1
 TERMINAL_PROGRESS_S, LOG_PROGRESS_S = 1, 20
 CLEANUP_S = 50  # quickstart kills the driver 60 s after an interrupt.

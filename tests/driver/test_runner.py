@@ -85,7 +85,7 @@ def test_expected_failures_take_one_line(start, tmp_path):
     (tmp_path / "saved").write_text("# PASS: 1\n# SKIP: 0\n# XFAIL: 2\n# FAIL: 0\n# XPASS: 0\n# ERROR: 0\n")
     assert outcome(start('Job("a", ["cp", "saved", "test-suite.log"], Path("test-suite.log"))'), 2) == (
         0,
-        "2 expected failures (known defects; see docs/dev/known-defects.md)",
+        "2 expected failures (known defects; see docs/dev/protocol.md)",
         "1 passed, 0 failed, 0 skipped",
     )
 

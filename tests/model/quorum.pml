@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A model of the promotion quorum for the model checker spin. docs/dev/synchronous.md explains the rules,
+ * A model of the promotion quorum for the model checker spin. docs/dev/protocol.md explains the rules,
  * and lib/ha/protocol/core/quorum.c implements them. test_quorum.py checks this file.
  *
  * Each `inline` below is one atomic step: a condition, an arrow, and its effects. spin tries all

@@ -202,7 +202,7 @@ class Observer(Program):
     def resuming(self, server):
         """Brackets the call that resumes an unfenced primary from a freeze of its whole node.
 
-        Its Redis may run before its redis-watch, and accept a write. See docs/concepts/guarantees.md. An overlap
+        Its Redis may run before its redis-watch, and accept a write. See docs/guarantees.md. An overlap
         that ends within RESUMPTION_S is therefore not in `two_at_once`. Confirmed writes count as always.
         """
         began = time.monotonic()

@@ -130,7 +130,7 @@ def module(request):
 def machine(module, pytestconfig, tmp_path_factory):
     directory = tmp_path_factory.mktemp("guest")
     kernel, install_dir, policy = map(pytestconfig.getoption, ("--kernel", "--install-dir", "--policy"))
-    assert policy, "--policy is required; see docs/dev/security.md"
+    assert policy, "--policy is required; see docs/dev/architecture.md"
     authority = Authority(directory)  # The machine's clock falls behind ours, so this must precede its start.
     certificates = authority.file, *authority.sign("redis")
     with booted(directory, kernel, install_dir, policy, module) as guest:

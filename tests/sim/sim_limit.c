@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Asserts the limits of docs/concepts/guarantees.md. A scenario that names one must violate the
+ * Asserts the limits of docs/guarantees.md. A scenario that names one must violate the
  * limit's invariant with some seed. With every seed, it may lose only the writes that the limit
  * describes, whether they were confirmed or not.
  */

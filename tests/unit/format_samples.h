@@ -8,7 +8,7 @@
  * which are tried one at a time. A field or keyword without a piece fails the check too.
  *
  * A released sample may only grow. See "Compatibility between releases" in
- * docs/dev/compatibility.md.
+ * docs/dev/formats.md.
  */
 #ifndef RHA_TEST_FORMAT_SAMPLES_H
 #define RHA_TEST_FORMAT_SAMPLES_H

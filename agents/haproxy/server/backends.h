@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The generated backends (docs/dev/routing.md). The user declares one with a `defaults` section
- * named BACKEND:KIND:RESOURCE, which has its health checks. Its servers and their states follow
- * from the route of that Redis resource.
+ * The generated backends (docs/dev/architecture.md). The user declares one with a `defaults`
+ * section named BACKEND:KIND:RESOURCE, which has its health checks. Its servers and their states
+ * follow from the route of that Redis resource.
  *
  * The section BACKEND:readiness declares a backend for the checks of a load balancer. Its only
  * server gets no traffic, and is enabled while this node can serve clients.

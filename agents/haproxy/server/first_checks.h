@@ -2,7 +2,7 @@
 /*
  * A new worker considers every server up until its first health check has ended, and keeps the
  * connections that it has made meanwhile. This module covers that time for the Redis servers in the
- * user's own backends ("The first checks" in docs/dev/routing.md).
+ * user's own backends ("The first checks" in docs/dev/architecture.md).
  */
 #ifndef RHA_HAPROXY_SERVER_FIRST_CHECKS_H
 #define RHA_HAPROXY_SERVER_FIRST_CHECKS_H

@@ -4,7 +4,7 @@
 -- primary, and refuses it if that backend is full. hold.c lists those backends.
 -- Each of HAProxy's threads runs its own copy. The script uses none of the libraries that
 -- tune.lua.openlibs can remove, and works with either tune.lua.bool-sample-conversion.
--- docs/dev/routing.md explains why HAProxy's own rules and retries cannot do this.
+-- docs/dev/architecture.md explains why HAProxy's own rules and retries cannot do this.
 
 local HOLD_MS = 15000        -- This must be less than the section's inspect-delay.
 local POLL_MS = 2

@@ -2,7 +2,7 @@
 /*
  * What a configuration serves: the ways from a listener to a backend with servers. `haproxy -c`
  * accepts a file that has lost them, so a reload compares them with those of the loaded one
- * ("What a reload must keep" in docs/dev/routing.md). This does no I/O.
+ * ("What a reload must keep" in docs/dev/architecture.md). This does no I/O.
  */
 #ifndef RHA_HAPROXY_SERVER_SERVICES_H
 #define RHA_HAPROXY_SERVER_SERVICES_H

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * keepalived runs in the foreground of its own session, and does not restart its child, so that
- * vrrp-watch handles every failure in the same way. docs/dev/vrrp.md explains the timers.
+ * vrrp-watch handles every failure in the same way. docs/dev/architecture.md explains the timers.
  */
 #include "agents/vrrp/server/keepalived.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Decides whether this node may hold the virtual IP. VRRP then chooses among the nodes that may.
- * This module performs no I/O. docs/dev/vrrp.md gives the reasons for its rules.
+ * This module performs no I/O. docs/dev/architecture.md gives the reasons for its rules.
  */
 #ifndef RHA_VRRP_WATCH_ELIGIBILITY_H
 #define RHA_VRRP_WATCH_ELIGIBILITY_H

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * The two products that the agents run, Redis and Valkey, with the names of their programs, users
- * and files. docs/reference/platforms.md has the sources.
+ * and files. docs/platforms.md has the sources.
  */
 #ifndef RHA_LIB_HA_RESOURCE_PRODUCT_H
 #define RHA_LIB_HA_RESOURCE_PRODUCT_H

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Each action is a separate process, so an agent keeps its state in files. The run directory is
- * empty after a boot, whereas the state directory is persistent. docs/dev/compatibility.md lists
+ * empty after a boot, whereas the state directory is persistent. docs/dev/formats.md lists
  * every file.
  */
 #ifndef RHA_LIB_HA_RESOURCE_STATE_FILE_H

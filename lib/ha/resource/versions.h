@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * The oldest versions of other programs that work, for `redis-ha setup` and `redis-ha check`.
- * docs/reference/platforms.md lists the same.
+ * docs/platforms.md lists the same.
  */
 #ifndef RHA_LIB_HA_RESOURCE_VERSIONS_H
 #define RHA_LIB_HA_RESOURCE_VERSIONS_H

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * On a proxy node, haproxy-watch runs a redis-watch without a server for each Redis resource that
- * its HAProxy has a generated backend for (docs/dev/routing.md). Such a daemon has the usual run
- * directory. Its parameter file has one line, which names that HAProxy resource.
+ * its HAProxy has a generated backend for (docs/dev/architecture.md). Such a daemon has the usual
+ * run directory. Its parameter file has one line, which names that HAProxy resource.
  */
 #ifndef RHA_LIB_HA_ROUTING_PROXY_WATCH_H
 #define RHA_LIB_HA_ROUTING_PROXY_WATCH_H

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * The route of a Redis resource, as redis-watch sends it to haproxy-watch and sentinel-feed
- * (docs/dev/routing.md). Every message has the complete route and is repeated, so a receiver needs
- * no other source and may miss any number of them.
+ * (docs/dev/architecture.md). Every message has the complete route and is repeated, so a receiver
+ * needs no other source and may miss any number of them.
  *
  * This module only encodes, decodes and orders messages; it does no I/O.
  */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Drains the clients that are connected to this node's HAProxy through a virtual IP that moves.
- * Addresses are numeric. docs/dev/vrrp.md gives the reasons for the design.
+ * Addresses are numeric. docs/dev/architecture.md gives the reasons for the design.
  */
 #ifndef RHA_LIB_HA_ROUTING_VIP_CLIENTS_H
 #define RHA_LIB_HA_ROUTING_VIP_CLIENTS_H

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""`redis-ha backup` and `redis-ha restore` as docs/how-to/backup.md describes them, while clients write."""
+"""`redis-ha backup` and `redis-ha restore` as docs/runbooks/recovery.md describes them, while clients write."""
 
 import json
 import re
@@ -15,7 +15,7 @@ from cluster.helpers.operator_session import normalized_tokens
 from cluster.helpers.setup_cluster import output_of
 from documents import commands, sample_output
 
-GUIDE, BACKUP = "docs/how-to/backup.md", "Create a backup"
+GUIDE, BACKUP = "docs/runbooks/recovery.md", "Create a backup"
 BACKUPS = "/var/backups/redis"
 CONF = "/etc/redis/redis.conf"
 TIMEOUT = 1800  # This many seconds suffice for a large dataset on a busy machine.

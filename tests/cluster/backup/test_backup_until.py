@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""`redis-ha backup --until` in the default cluster, as docs/how-to/backup.md describes it."""
+"""`redis-ha backup --until` in the default cluster, as docs/runbooks/recovery.md describes it."""
 
 import re
 import time
@@ -11,7 +11,7 @@ from documents import commands
 from valkey import SERVER, named
 
 pytestmark = pytest.mark.profiles("durable")
-GUIDE = "docs/how-to/backup.md"
+GUIDE = "docs/runbooks/recovery.md"
 FILL = "for i = 1, 500 do redis.call('SET', 'key:' .. i, ARGV[1]) end"
 LOOKALIKE = "\r\n#TS:4000000000\r\n*1\r\n$8\r\nFLUSHALL\r\n"
 

@@ -170,7 +170,7 @@ def test_an_option_is_added_without_a_restart_and_then_the_durable_profile(playb
     playbook.variables.update(redis_ha_synchronous=True)
     assert playbook.preview() > 0
     playbook.run(failure="gate_only")
-    playbook.first.run(commands("docs/how-to/synchronous.md", "Close Redis's own port")[0], timeout=120)
+    playbook.first.run(commands("docs/setup.md", "Close Redis's own port")[0], timeout=120)
     playbook.run()
     assert json.loads(playbook.first.output("redis-ha --json"))["synchronous"]
     assert playbook.servers() == before

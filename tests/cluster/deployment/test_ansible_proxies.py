@@ -106,7 +106,7 @@ def test_the_settings_and_the_password_are_changed(machines):
 
 def test_the_manual_guide_adds_a_proxy(machines, package):
     name, machine, members = next(NEW_NAMES), machines.spare(is_proxy=True), list(machines.hosts.values())
-    ban, _ = commands("docs/how-to/proxy-nodes.md", "Add a node")
+    ban, _ = commands("docs/setup.md", "Add a node")
     with machines.writers():
         install(machine, package)
         machines.member().run(ban.replace("p3", name))

@@ -14,7 +14,7 @@ from cluster.helpers.updates import DAEMONS, LIBCRYPTO, outdated_processes, repl
 from cluster.helpers.users import ADMIN_CLI
 from documents import commands
 
-BACKUP_GUIDE = "docs/how-to/backup.md"
+BACKUP_GUIDE = "docs/runbooks/recovery.md"
 TIMER, SERVICE = "redis-ha-backup.timer", "redis-ha-backup.service"
 
 

@@ -15,7 +15,7 @@ from cluster.helpers.setup_cluster import cluster_from_setup
 from cluster.helpers.status_screen import wait_for_screen
 from documents import commands, sample_output
 
-GUIDE = "docs/how-to/upgrade.md"
+GUIDE = "docs/runbooks/operations.md"
 STOP_AND_START = {"pcs": ("Stop with pcs", "Start with pcs"), "crmsh": ("Stop with crmsh", "Start with crmsh")}
 WARNING = "Stopping Corosync stops writes, even in maintenance mode"
 

@@ -214,7 +214,7 @@ def run_script(node, script, existing_vip):
 def test_existing_services_are_not_disturbed(pytestconfig, tmp_path, guide):
     """The other services are neither moved nor restarted, and their configuration does not change."""
     node_script, cluster_script, expected_errors = GUIDES[guide]
-    (setup_command,) = commands("docs/how-to/setup.md", "With HAProxy")
+    (setup_command,) = commands("docs/setup.md", "With HAProxy")
     status, check, switchover = commands("docs/tutorial.md", "6. Check the cluster and switch over")
     with new_lab(pytestconfig, "neighbours") as lab:
         first = lab.node("n1")
@@ -261,8 +261,8 @@ def test_existing_services_are_not_disturbed(pytestconfig, tmp_path, guide):
 
 def test_second_resource_in_an_opt_in_cluster(pytestconfig):
     """Db2's defaults make the cluster opt-in. n3 runs the first resource, but is only a voter for the second."""
-    (setup_command,) = commands("docs/how-to/setup.md", "With HAProxy")
-    (command,) = commands("docs/how-to/setup.md", "Add a second Redis instance")
+    (setup_command,) = commands("docs/setup.md", "With HAProxy")
+    (command,) = commands("docs/setup.md", "Add a second Redis instance")
     with new_lab(pytestconfig, "opt-in") as lab:
         first = lab.node("n1")
         run_script(first, DB2, first.address.removesuffix("1") + "50")

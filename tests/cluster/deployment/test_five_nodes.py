@@ -13,7 +13,7 @@ from cluster.helpers.setup_steps import run_setup
 from cluster.helpers.three_nodes import ExampleCluster
 from cluster.helpers.tutorial import SERVER_UNITS, apply_debian_defaults, on_all_nodes, run_documented
 
-README, GUIDE = "crm-examples/five-nodes/README.md", "docs/how-to/proxy-nodes.md"
+README, GUIDE = "crm-examples/five-nodes/README.md", "docs/setup.md"
 SETUP = "redis-ha setup --address {}/24 --profile fast --proxy n4 --proxy n5"
 
 

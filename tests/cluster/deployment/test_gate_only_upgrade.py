@@ -27,7 +27,7 @@ def install(node, build):
 
 
 def test_the_upgrade_disconnects_nobody_and_gate_only_then_covers_all(pytestconfig, stored_release, tmp_path):
-    (set_gate_only,) = commands("docs/how-to/synchronous.md", "Close Redis's own port")
+    (set_gate_only,) = commands("docs/setup.md", "Close Redis's own port")
     with new_lab(pytestconfig, "gate-upgrade", install_dir=stored_release, token=TOKEN) as lab:
         cluster, first = ProfileCluster(lab, "durable --sentinel"), lab.node("n1")
         wait_counted(cluster)

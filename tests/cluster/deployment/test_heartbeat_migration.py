@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Migrates a cluster from ocf:heartbeat:redis and back, as docs/how-to/migrate-from-heartbeat.md describes.
+"""Migrates a cluster from ocf:heartbeat:redis and back, as docs/migration.md describes.
 
 Clients write to the virtual IP throughout, and the same Redis processes run from step 2 to step 9.
 """
@@ -15,7 +15,7 @@ from cluster.helpers.standalone import HAPROXY_CFG, HAPROXY_REDIS
 from documents import TOP, commands, inline_command
 from observer import Observer
 
-GUIDE = "docs/how-to/migrate-from-heartbeat.md"
+GUIDE = "docs/migration.md"
 GUIDE_TITLE = (TOP / GUIDE).read_text().splitlines()[0].removeprefix("# ").replace("`", "")
 PASSWORD = "existing-password"
 ENV = {"REDISCLI_AUTH": PASSWORD}

@@ -231,7 +231,7 @@ class RollingUpgrade:
 
     def test_downgrade(self, releases, upgraded):
         cluster, older, _ = releases
-        [command] = commands("docs/how-to/upgrade.md", "Upgrade or downgrade the agents")
+        [command] = commands("docs/runbooks/operations.md", "Upgrade or downgrade the agents")
         roll_out(cluster, older, command)
 
 

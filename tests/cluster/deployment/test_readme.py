@@ -32,4 +32,4 @@ def test_the_resources_of_the_readme_work_and_show_its_output(pytestconfig, tmp_
 
 def test_the_readme_shows_the_documented_ocf_tester_command():
     """test_guides.py runs it."""
-    assert f"\n$ sudo {commands('docs/how-to/ocf-tester.md', 'Run the tests')[0]}\n" in (TOP / "README.md").read_text()
+    assert f"\n$ sudo {commands('docs/setup.md', 'Run the tests')[0]}\n" in (TOP / "README.md").read_text()

@@ -11,7 +11,7 @@ from cluster.helpers.proxies import ProxyCluster
 from cluster.helpers.setup_cluster import TOKEN, ProfileCluster
 from cluster.helpers.setup_steps import SETUP_DIR, extend_setup, run_setup, setup_refusal
 
-GUIDE = "docs/how-to/setup.md"
+GUIDE = "docs/setup.md"
 EDIT = "# The operator's own line\n"
 BLOCKED_REPLY = "/tmp/blocked"
 

@@ -18,7 +18,7 @@ from lab import LabError
 from lab.corosync import first_cib
 from observer import Observer, Visits
 
-GUIDE, RUNBOOK = "docs/how-to/migrate-from-sentinel.md", "docs/runbooks/move-in.md"
+GUIDE, RUNBOOK = "docs/migration.md", "docs/migration.md"
 PRIORITIES = {"n1": "100", "n2": "150", "n3": "200"}
 PERSISTENT_CLIENTS = 20
 
@@ -215,7 +215,7 @@ def configured_primaries(site, name):
 
 def verify_moves(site):
     """Moves the primary to n3, after the attempts that the guide to switchovers says do not work."""
-    move = inline_command("docs/how-to/switchover.md", "pcs resource move redis-clone n3 --promoted")
+    move = inline_command("docs/runbooks/operations.md", "pcs resource move redis-clone n3 --promoted")
     assert site.node("n1").run(move.replace(" n3", ""), check=False, timeout=90).returncode == 1
     refusal = site.node("n4").run("redis-ha switchover n3", check=False)
     assert refusal.returncode == 1 and re.search("on a server|node that runs Redis", refusal.stderr), refusal

@@ -18,7 +18,7 @@ from cluster.helpers.setup_cluster import SetupCluster
 from cluster.helpers.setup_steps import extend_setup
 from cluster.helpers.synchronous_kit import crash_with_lagging_replicas, turn_off
 
-DOCUMENT, HEADING = "docs/how-to/setup.md", "With another Redis or Valkey version"
+DOCUMENT, HEADING = "docs/setup.md", "With another Redis or Valkey version"
 DOCUMENTED_BINARY = "/opt/valkey/bin/valkey-server"
 NODES = ("n1", "n2", "n3")
 REMOVE_REDIS = "rm -rf /usr/bin/redis-* /usr/bin/valkey-* /etc/redis /var/lib/redis /var/log/redis; userdel -f redis"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Creates the clusters of docs/how-to/setup.md by following the output of `redis-ha setup`, with pcs and crmsh.
+"""Creates the clusters of docs/setup.md by following the output of `redis-ha setup`, with pcs and crmsh.
 
 client: continuous writers
    |
@@ -276,7 +276,7 @@ def test_guide_shows_the_smallest_example():
 
 
 def test_fence_agents_accept_the_documented_parameters(tmp_path):
-    text = (TOP / "docs/how-to/fencing.md").read_text()
+    text = (TOP / "docs/setup.md").read_text()
     devices = re.findall(r"\| `(fence_\w+ [^`]*)` \|$", text, re.M)
     assert len(devices) > 5
     for device in devices:

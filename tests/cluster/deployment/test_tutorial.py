@@ -67,7 +67,7 @@ def check_and_switch_over(lab):
 
 
 def exercise_standby_and_fencing(lab):
-    standby, unstandby, fence = commands("docs/how-to/fencing.md", "Test standby and fencing")
+    standby, unstandby, fence = commands("docs/setup.md", "Test standby and fencing")
     # Pacemaker rejects `pcs node` if it races with the creation of a node's first permanent attribute.
     lab.wait(
         lambda: lab.node("n1").output(["crm_mon", "-1A"]).count("redis-epoch") == 3,
@@ -105,7 +105,7 @@ def replace_node(lab):
 
 
 def uninstall(lab):
-    delete, purge = commands("docs/how-to/setup.md", "Uninstall")
+    delete, purge = commands("docs/setup.md", "Uninstall")
     lab.node("n1").run(f"set -e; {delete}", timeout=300)
     for node in lab.nodes:
         run_documented(node, purge)

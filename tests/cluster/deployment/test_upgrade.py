@@ -38,9 +38,9 @@ def old_cluster(pytestconfig):
 
 
 def upgrade(cluster, name, systems):
-    """Upgrades one node as described in docs/how-to/upgrade.md."""
+    """Upgrades one node as described in docs/runbooks/operations.md."""
     node = cluster.node(name)
-    node.run("\n".join(commands("docs/how-to/upgrade.md", "Upgrade from Debian 12 to 13")), timeout=240)
+    node.run("\n".join(commands("docs/runbooks/operations.md", "Upgrade from Debian 12 to 13")), timeout=240)
     node.power_off()
     node.upgrade(*systems)
     node.power_on()

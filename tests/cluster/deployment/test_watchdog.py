@@ -26,7 +26,7 @@ def test_fencing_and_a_shutdown_with_only_a_watchdog(pytestconfig):
             node.run(f"{CONFINE}; echo PCSD_WORKER_COUNT=2 >>/etc/default/pcsd; systemctl start pcsd", timeout=120)
             run_documented(node, "passwd hacluster")
         run_documented(first, "pcs host auth -u hacluster n1 n2 n3")
-        for command in commands("docs/how-to/fencing.md", "Fence with a watchdog"):
+        for command in commands("docs/setup.md", "Fence with a watchdog"):
             run_documented(first, command.replace("sbd enable", WITHOUT_WATCHDOG))
         assert all(node.output("systemctl is-active sbd") == "active" for node in lab.nodes)
 
@@ -38,7 +38,7 @@ def test_fencing_and_a_shutdown_with_only_a_watchdog(pytestconfig):
         lab.wait(lambda: report(lab, other)["primary"] not in (None, old), 90, "another server is promoted")
 
         # The last node is reset soon after it loses quorum, so the shutdown must have saved by then.
-        disable, stop, _ = commands("docs/how-to/reboot.md", "Shut down the whole cluster")
+        disable, stop, _ = commands("docs/runbooks/operations.md", "Shut down the whole cluster")
         run_documented(lab.node(other), disable)
         for node in lab.nodes_on():
             assert "DB saved on disk" in node.output(named("tail /var/log/redis/redis-server.log"))

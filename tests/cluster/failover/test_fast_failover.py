@@ -13,8 +13,8 @@ from cluster.helpers.setup_steps import extend_setup
 from documents import commands
 
 HEADING = "With fast failover"
-(SETUP,) = commands("docs/how-to/setup.md", HEADING)
-TURN_OFF = commands("docs/concepts/guarantees.md", HEADING)
+(SETUP,) = commands("docs/setup.md", HEADING)
+TURN_OFF = commands("docs/guarantees.md", HEADING)
 WATCH_LOG = "/run/redis-ha/redis/redis/watch.log"
 EARLY = "promoting it early"
 UNSAFE = "fast-failover-unsafe"

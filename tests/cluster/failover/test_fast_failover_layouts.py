@@ -8,7 +8,7 @@ from cluster.helpers.labs import new_lab
 from cluster.helpers.setup_steps import run_setup
 from documents import commands
 
-(SETUP,) = commands("docs/how-to/setup.md", "With fast failover")
+(SETUP,) = commands("docs/setup.md", "With fast failover")
 UNSAFE = "fast-failover-unsafe"
 
 

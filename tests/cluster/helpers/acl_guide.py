@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The configuration in docs/how-to/acl-users.md."""
+"""The configuration in docs/security.md."""
 
 import re
 
 from documents import TOP
 
-DOCUMENT = (TOP / "docs/how-to/acl-users.md").read_text()
+DOCUMENT = (TOP / "docs/security.md").read_text()
 ACL_LINES = re.search(r"^```\n(user ha .*?)^```$", DOCUMENT, re.M | re.S)[1]
 HAPROXY_EDIT = re.search(r"replace `(.*?)` with `(.*?)`", DOCUMENT).groups()
 AUTH = "/etc/redis-ha/auth-of-redis"

@@ -172,7 +172,7 @@ def assert_round_trip(cluster):
 
 
 def deploy_backup_cluster(lab):
-    (command,) = commands("docs/how-to/setup.md", "With HAProxy")
+    (command,) = commands("docs/setup.md", "With HAProxy")
     for node in lab.nodes:
         node.run(
             f"mkdir -p {DATA}; mount -t tmpfs -o size=64m,mode=750,uid=$(id -u {SERVER}),"

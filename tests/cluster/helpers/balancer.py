@@ -11,7 +11,7 @@ from cluster.helpers.setup_cluster import SetupCluster
 from documents import TOP
 from observer import Readiness, Visits
 
-GUIDE, HEADING = "docs/how-to/load-balancer.md", "Generate the configuration"
+GUIDE, HEADING = "docs/setup.md", "Generate the configuration for a balancer"
 READY_PORT = 6382
 
 

@@ -561,7 +561,7 @@ class Cluster:
         time.
         """
         names = nodes or [node.name for node in self.fronts()]
-        [reload] = commands("docs/how-to/haproxy.md", "Reload the configuration")
+        [reload] = commands("docs/haproxy.md", "Reload the configuration")
         change = (
             reload.replace("-v 2", f"-v {token}") if token else reload.replace(" -p ", " -d ").removesuffix(" -v 2")
         )

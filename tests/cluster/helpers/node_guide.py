@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Follows docs/how-to/nodes.md. Its commands name n1 to n4 and their addresses, which stand for any nodes."""
+"""Follows docs/runbooks/operations.md. Its commands name n1 to n4 and their addresses, which stand for any nodes."""
 
 import re
 
 from cluster.helpers.setup_steps import run_with_fake_ssh
 from documents import commands, sample_output
 
-GUIDE = "docs/how-to/nodes.md"
+GUIDE = "docs/runbooks/operations.md"
 CONF = "/etc/corosync/corosync.conf"
 NEW_ADDRESS = "192.0.2.14"
 

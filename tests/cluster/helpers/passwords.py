@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Runs the steps of docs/how-to/passwords.md."""
+"""Runs the steps of docs/security.md."""
 
 import hashlib
 
@@ -7,7 +7,7 @@ from cluster.helpers.setup_steps import run_with_fake_ssh
 from documents import commands
 
 NODES = ("n1", "n2", "n3")
-PASSWORD_GUIDE = "docs/how-to/passwords.md"
+PASSWORD_GUIDE = "docs/security.md"
 HOME = "/run/operator"
 # Contains the characters that are special to the shell, redis.conf and haproxy.cfg.
 NEW_PASSWORD = r"Ab/cd+ef==  &$HOME 'it' `id` \x41 %[x] #" + ' "so'

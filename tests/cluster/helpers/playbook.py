@@ -17,7 +17,7 @@ from pathlib import Path
 
 from documents import TOP, commands
 
-GUIDE = "docs/how-to/ansible.md"
+GUIDE = "docs/ansible.md"
 COROSYNC_CONF = "/etc/corosync/corosync.conf"
 SECRET = "not-for-any-log"
 PASSWORD = f'{SECRET} "$HOME\\'

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Monitors a cluster as docs/how-to/monitoring.md describes. The nodes of the lab must run systemd."""
+"""Monitors a cluster as docs/runbooks/alerts.md describes. The nodes of the lab must run systemd."""
 
 import json
 import re
@@ -66,7 +66,7 @@ def monitored(cluster, directory):
     """Yields a Prometheus with the example's configuration and rules, once it has a report of every node."""
     lab = cluster.lab
     for node in lab.nodes:
-        node.run(commands("docs/how-to/monitoring.md", "Export the status")[0])
+        node.run(commands("docs/runbooks/alerts.md", "Export the status")[0])
         node.run("systemctl unmask prometheus-node-exporter && systemctl enable --now prometheus-node-exporter")
     targets = ", ".join(f"{node.address}:9100" for node in lab.nodes)
     config, count = re.subn(r"targets: .*", f"targets: [{targets}]", (MONITORING / "prometheus.yml").read_text())

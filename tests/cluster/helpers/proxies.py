@@ -6,7 +6,7 @@ from contextlib import contextmanager
 from cluster.helpers.labs import new_lab
 from cluster.helpers.setup_cluster import TOKEN, SetupCluster
 
-GUIDE, HEADING = "docs/how-to/proxy-nodes.md", "Generate the configuration"
+GUIDE, HEADING = "docs/setup.md", "Generate the configuration"
 SERVERS, PROXIES = ("n1", "n2", "n3"), ("n4", "n5")
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Makes a node resemble RHEL 10, as docs/reference/platforms.md describes it.
+"""Makes a node resemble RHEL 10, as docs/platforms.md describes it.
 
 RHEL's packages cannot be installed here. The package valkey is therefore built from conda-forge's programs, and the
 others are empty, and stand for Debian's programs. dnf, rpm, firewalld and our own RPM are real.

@@ -12,7 +12,7 @@ from cluster.helpers.setup_steps import DOCUMENTED_VIP, read_only_vip, run_setup
 from cluster.helpers.users import ADMIN, ADMIN_AUTH, with_one_password
 from documents import commands
 
-GUIDE = "docs/how-to/setup.md"
+GUIDE = "docs/setup.md"
 WITH_HAPROXY, WITHOUT_HAPROXY = "With HAProxy", "Without HAProxy"
 DEFAULT_PROFILE = "durable"
 PROFILES = ("fast", "standard", "durable")
@@ -176,9 +176,9 @@ def tutorial_cluster(config, name, fast=True, **options):
 
 @contextmanager
 def cluster_from_setup(config, name, title=WITH_HAPROXY, **options):
-    """Yields a healthy cluster in a new lab, set up as under that title of docs/how-to/setup.md."""
+    """Yields a healthy cluster in a new lab, set up as under that title of docs/setup.md."""
     with new_lab(config, name, **options) as lab:
-        cluster = SetupCluster(lab, "docs/how-to/setup.md", title)
+        cluster = SetupCluster(lab, "docs/setup.md", title)
         cluster.wait_healthy()
         yield cluster
 

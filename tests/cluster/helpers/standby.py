@@ -42,7 +42,7 @@ def share_password(cluster, password, user=None):
 
 def add_standby_user(cluster):
     """Gives every server the runbook's user for another site. The runbook would restart them instead."""
-    (line,) = sample_output("docs/runbooks/second-site.md", "Set up the standby")
+    (line,) = sample_output("docs/runbooks/recovery.md", "Set up the standby")
     line = line.strip().replace("HASH", password_hash(STANDBY_PASSWORD))
     for node in cluster.lab.servers:
         node.run(f"grep -q '^user {STANDBY_USER} ' {CONF} || redis-ha append-config '{line}'")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Clusters with TLS, set up or converted as docs/how-to/tls.md describes."""
+"""Clusters with TLS, set up or converted as docs/security.md describes."""
 
 from cluster.helpers.example import REDIS, SENTINEL, ConfigFiles, login_checks_config
 from cluster.helpers.harness import CLONES, HAPROXY_CFG, Cluster
@@ -7,7 +7,7 @@ from cluster.helpers.partial_faults import wait_ok
 from cluster.helpers.setup_steps import run_setup, run_with_fake_ssh
 from documents import commands
 
-GUIDE = "docs/how-to/tls.md"
+GUIDE = "docs/security.md"
 TLS_DIR = "/etc/redis-tls"
 FILES = ("ca.crt", "redis.crt", "redis.crt.key")
 CREATE, CONVERT = "Create the certificates", "Convert a running cluster"

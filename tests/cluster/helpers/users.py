@@ -7,7 +7,7 @@ from cluster.helpers.setup_steps import run_with_fake_ssh
 from documents import commands
 
 ADMIN, ADMIN_AUTH, CLIENT_AUTH = "redis-ha", "/etc/redis-ha/admin-auth", "/etc/redis-ha/auth"
-USERS_GUIDE = "docs/how-to/acl-users.md"
+USERS_GUIDE = "docs/security.md"
 # On a node, this is redis-cli for the administrator. Unlike `redis-ha cli`, it needs no running cluster.
 ADMIN_CLI = f"""REDISCLI_AUTH="$(sed -n 's/^password *//p' {ADMIN_AUTH})" redis-cli --user {ADMIN}"""
 

@@ -273,7 +273,7 @@ tests:
         alertname: RedisHABackupMissing
         exp_alerts:
           - exp_labels: {severity: warning, job: redis, resource: cache}
-            exp_annotations: {runbook_url: 'file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#backups-are-missing', summary: 'cache: no backup has been recorded.', description: 'Schedule backups, or find out why they fail: docs/how-to/backup.md'}
+            exp_annotations: {runbook_url: 'file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#backups-are-missing', summary: 'cache: no backup has been recorded.', description: 'Schedule backups, or find out why they fail: docs/runbooks/recovery.md'}
       - eval_time: 49h
         alertname: RedisHABackupTooOld
         exp_alerts:

@@ -40,7 +40,7 @@ SKIPPED_BEHIND_HAPROXY = (
     "/CLIENT KILL SKIPME.*",  # Disconnects the replicas and redis-watch.
     "/NUMPATs returns.*",  # Counts clients whose disconnection HAProxy has not forwarded yet.
 )
-# These are the gate's differences by design, as docs/how-to/synchronous.md lists them. Any other is a defect.
+# These are the gate's differences by design, as docs/setup.md lists them. Any other is a defect.
 # The tests are skipped, because they would hang, or leave the server in a state that fails later ones.
 GATE_DIFFERENCES = {
     # These wait for a reply before they kill their script.

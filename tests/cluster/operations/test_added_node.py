@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Replicas find a primary that was added to the cluster later, or whose port or address has changed.
 
-n1 --- n2 --- n3 - - - n4, added as described in docs/how-to/nodes.md
+n1 --- n2 --- n3 - - - n4, added as described in docs/runbooks/operations.md
 """
 
 import json
@@ -46,7 +46,9 @@ class ExtendedCluster:
     def _add_node(self, node):
         # run_setup() installed these on every machine of the lab, but a new node would not have them.
         node.run(f"rm -r /etc/redis-ha {CONF} /etc/haproxy/haproxy.cfg /etc/sysctl.d/redis-ha.conf")
-        node.run(inline_command("docs/how-to/nodes.md", "systemctl disable --now redis-server redis-sentinel haproxy"))
+        node.run(
+            inline_command("docs/runbooks/operations.md", "systemctl disable --now redis-server redis-sentinel haproxy")
+        )
         prepare_node(self.n1, node)
         self.n1.run(["pcs", "stonith", "update", "fence-lab", "pcmk_host_list=n1 n2 n3 n4"])
         exchange_nodes(self.lab.nodes[:3], new=(node.name, node))

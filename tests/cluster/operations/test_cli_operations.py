@@ -45,7 +45,7 @@ def completions(node, line):
 
 def verify_metrics_export(node, primary):
     """Follows the monitoring guide. The lab has no systemd timers, so the unit's commands are run directly."""
-    enable_timer, plugin = commands("docs/how-to/monitoring.md", "Export the status")
+    enable_timer, plugin = commands("docs/runbooks/alerts.md", "Export the status")
     timer = enable_timer.removeprefix("systemctl enable --now ")
     assert node.run(["systemd-analyze", "verify", timer]).stderr == ""
     unit = node.read(f"/usr/lib/systemd/system/{timer.replace('.timer', '.service')}")
@@ -62,7 +62,7 @@ def verify_metrics_export(node, primary):
 
 
 def reboot_primary(cluster, primary):
-    assert commands("docs/how-to/reboot.md", "Reboot a node") == ["systemctl reboot"]
+    assert commands("docs/runbooks/operations.md", "Reboot a node") == ["systemctl reboot"]
     cluster.node(primary).run("systemctl stop pacemaker corosync", timeout=120)  # systemd does this in a reboot.
     cluster.node(primary).power_off()
     assert cluster.wait_promoted_elsewhere(primary)
@@ -73,7 +73,7 @@ def reboot_primary(cluster, primary):
 
 def shut_down_and_boot_all(cluster):
     """Stops one node after the other. pcs requires --force once that loses quorum."""
-    disable, stop, enable = commands("docs/how-to/reboot.md", "Shut down the whole cluster")
+    disable, stop, enable = commands("docs/runbooks/operations.md", "Shut down the whole cluster")
     cluster.via_vip("SET", "kept", "across the shutdown")
     cluster.node("n1").run(disable, timeout=180)
     assert not any(cluster.processes(name, "redis-server") for name in cluster.names)
@@ -91,7 +91,7 @@ def shut_down_and_boot_all(cluster):
 def test_routine_commands(cluster, operator):
     n1 = cluster.node("n1")
     cluster.move_primary_to("n2")
-    n1.run("\n".join(commands("docs/how-to/switchover.md", "Switch to another node")))
+    n1.run("\n".join(commands("docs/runbooks/operations.md", "Switch to another node")))
     cluster.wait_promoted_elsewhere("n2")
     output = operator.wait_for_sample(
         "n1", "Show the current status", "Primary: n3.", "3 Sentinels agree on n3", document=TROUBLESHOOTING

@@ -13,10 +13,10 @@ from cluster.helpers.setup_cluster import tutorial_cluster
 from documents import commands, sample_output
 
 TUTORIAL = "docs/tutorial.md"
-FLUSHALL = "docs/how-to/backup.md"
-MAINTENANCE = "docs/how-to/reboot.md"
-OCF_TESTER = "docs/how-to/ocf-tester.md"
-SIZING = "docs/how-to/sizing.md"
+FLUSHALL = "docs/runbooks/recovery.md"
+MAINTENANCE = "docs/runbooks/operations.md"
+OCF_TESTER = "docs/setup.md"
+SIZING = "docs/setup.md"
 DOCUMENTED_ADDRESS = "192.0.2.10"
 BACKUPS = "/var/backups/redis"
 KEYS = 200
@@ -109,7 +109,7 @@ def test_tutorial_key_survives_a_failover(tutorial):
 
 
 def test_a_client_is_found_by_the_port_that_redis_shows(tutorial):
-    (command,) = commands("docs/how-to/clients.md", "Find a client's real address")
+    (command,) = commands("docs/clients.md", "Find a client's real address")
     primary = tutorial.wait_healthy()
     with tutorial.lab.client.popen(
         ["redis-cli", "-h", tutorial.address, "BLPOP", "found", "120"], env={"REDISCLI_AUTH": tutorial.password}

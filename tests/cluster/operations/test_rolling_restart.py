@@ -13,7 +13,7 @@ from cluster.helpers.operator_session import matches_sample
 from cluster.helpers.users import ADMIN_AUTH
 from documents import commands, sample_output
 
-GUIDE, HEADING = "docs/how-to/rolling-restart.md", "Restart all servers"
+GUIDE, HEADING = "docs/runbooks/operations.md", "Restart all servers"
 CONF = "/etc/redis/redis.conf"
 PROGRESS_FILE = "/var/lib/redis-ha/redis/redis/restart"
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""`redis-ha cli` and `redis-ha sync --save`, as docs/how-to/sync.md describes them."""
+"""`redis-ha cli` and `redis-ha sync --save`, as docs/runbooks/operations.md describes them."""
 
 import subprocess
 
@@ -13,7 +13,7 @@ from documents import commands
 from valkey import named
 
 pytestmark = pytest.mark.profiles("durable")
-GUIDE, INCLUDED = "docs/how-to/sync.md", "/etc/redis/conf.d/site.conf"
+GUIDE, INCLUDED = "docs/runbooks/operations.md", "/etc/redis/conf.d/site.conf"
 SECRET = "never-shown"
 TITLE = '{title} it\'s "one"\nvalue'
 DIFFERENCES = {"settings-not-saved", "users-not-saved", "files-differ", "edits-not-applied"}

@@ -39,7 +39,7 @@ def values_in_effect(cluster):
 
 def test_changed_parameters_are_only_reloaded(cluster):
     node, primary = cluster.node("n1"), cluster.wait_healthy()
-    [reload] = commands("docs/how-to/haproxy.md", "Reload the configuration")
+    [reload] = commands("docs/haproxy.md", "Reload the configuration")
     assert cluster.dc_elections(), "Pacemaker still logs an election in this way"
     refresh(cluster, [resource for resource, _ in CHANGES])
     before = lasting_state(cluster)

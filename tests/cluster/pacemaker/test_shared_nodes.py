@@ -31,7 +31,7 @@ def cluster(pytestconfig):
         cluster = ProfileCluster(lab, "standard")
         cluster.wait_healthy()
         cluster.settle()
-        extend_setup(lab, *commands("docs/how-to/setup.md", "Add a second Redis instance"))
+        extend_setup(lab, *commands("docs/setup.md", "Add a second Redis instance"))
         cluster.pcs("resource", "delete", "sentinel-2-clone")  # These tests configure the Sentinels themselves.
         yield cluster
         cluster.pcs("resource", "delete", "second-clone")

@@ -53,7 +53,7 @@ def test_profile_is_ok_and_fails_over(pytestconfig, name, report_figure):
                 "high-availability",
                 "redis-ha-clients",
             }
-            *additions, reload = commands("docs/how-to/clients.md", "Firewall rules")
+            *additions, reload = commands("docs/clients.md", "Firewall rules")
             for command in additions:
                 command = command.replace(DOCUMENTED_NODES, " ".join(each.address for each in lab.nodes))
                 assert "ALREADY_ENABLED" in node.run(command).stderr

@@ -150,7 +150,7 @@ def test_tutorial_with_dnf(pytestconfig, repositories, rpm):
         wait_ok(lab, other_than=old)
         assert follow("8. Verify the result", first, env={"REDISCLI_AUTH": setup.password}).startswith("hello")
 
-        remove = inline_command("docs/reference/platforms.md", "dnf remove --assumeyes redis-ha-agents")
+        remove = inline_command("docs/platforms.md", "dnf remove --assumeyes redis-ha-agents")
         assert first.run(remove, check=False, timeout=300).returncode != 0
         first.run(f"pcs cluster stop && {remove} && ! test -e /usr/sbin/redis-ha", timeout=300)
 

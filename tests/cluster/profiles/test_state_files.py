@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Compares the table in docs/dev/compatibility.md with the files of running nodes."""
+"""Compares the table in docs/dev/formats.md with the files of running nodes."""
 
 import re
 from contextlib import suppress

@@ -144,7 +144,7 @@ def test_a_setting_was_changed_on_all_nodes(cluster, initial_mode, conf, line):
 
 def restart_with_command(cluster, command):
     """Runs the documented restart with --run. Nodes have no sshd, so the test runs what `ssh` is given."""
-    [documented] = commands("docs/how-to/rolling-restart.md", "Change the port, data directory or persistence mode")
+    [documented] = commands("docs/runbooks/operations.md", "Change the port, data directory or persistence mode")
     n1 = cluster.node("n1")
     n1.run("rm -f /tmp/ssh-request")
     n1.write(

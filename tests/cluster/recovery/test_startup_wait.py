@@ -39,7 +39,7 @@ def primary(cluster):
 
 
 def set_wait(cluster, seconds):
-    (command,) = documents.commands("docs/concepts/rpo-rto.md", "If a node does not return")
+    (command,) = documents.commands("docs/guarantees.md", "If a node does not return")
     cluster.lab.nodes_on()[0].run(command.replace("-v 300", f"-v {seconds}"), timeout=90)
 
 

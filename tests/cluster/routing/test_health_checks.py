@@ -75,7 +75,7 @@ def test_checks_that_log_in_keep_working_and_can_be_removed(cluster):
     cluster.wait_healthy()
 
     for node in cluster.lab.nodes:
-        node.run("\n".join(commands("docs/how-to/haproxy.md", "Remove the login from the health checks")))
+        node.run("\n".join(commands("docs/haproxy.md", "Remove the login from the health checks")))
         assert "password" not in node.read(HAPROXY_CFG)
     cluster.reload_haproxy("no-login")
     primary = cluster.wait_healthy()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""WAIT confirms only the writes of its own connection. The recipe in docs/how-to/clients.md must be safe in cases where
+"""WAIT confirms only the writes of its own connection. The recipe in docs/clients.md must be safe in cases where
 repeating only the WAIT is not.
 
      client --- virtual IP --- n1 - - n2 - - n3      replication is blocked while the client writes
@@ -17,7 +17,7 @@ pytestmark = pytest.mark.profiles("standard")
 
 def start_recipe(cluster, key):
     """Runs the documented recipe on the client's machine. It exits with 0 once the write is confirmed."""
-    [recipe] = re.findall(r"^```python\n(.*?)^```$", (TOP / "docs/how-to/clients.md").read_text(), re.M | re.S)
+    [recipe] = re.findall(r"^```python\n(.*?)^```$", (TOP / "docs/clients.md").read_text(), re.M | re.S)
     client = f"redis.Redis({cluster.example.vip!r}, {cluster.writes_port}, password=input(), socket_timeout=5)"
     program = f"{recipe}\nset_confirmed({client}, {key!r}, 'confirmed', timeout=120)"
     with cluster.example.password_file.open() as password:
@@ -50,7 +50,7 @@ def test_the_documented_recipe_is_safe_where_a_repeated_wait_is_not(cluster, rec
     assert int(cluster.via_vip_retrying("WAIT", 1, 10000)) >= 1 and cluster.via_vip_retrying("GET", "naive") == ""
 
 
-@pytest.mark.parametrize("document", ["README.md", "docs/concepts/guarantees.md", "docs/how-to/clients.md"])
+@pytest.mark.parametrize("document", ["README.md", "docs/guarantees.md", "docs/clients.md"])
 def test_the_guarantee_is_stated_with_its_conditions(document):
     text = " ".join((TOP / document).read_text().split())
     assert "the connection that made the write" in text and "`WAIT 2`" in text

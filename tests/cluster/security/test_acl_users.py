@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The ACL permissions in docs/how-to/acl-users.md are sufficient, and each of them is needed.
+"""The ACL permissions in docs/security.md are sufficient, and each of them is needed.
 
 Clients use the user `default`, the agent and redis-watch `ha`, replicas `copy`, HAProxy's health
 checks `haproxy`, and Sentinel and its agent `sentinel`.
@@ -88,7 +88,7 @@ def test_permissions_suffice_for_backup_and_restore(acl_cluster):
 @pytest.mark.release
 def test_only_root_can_reconfigure_sentinel(acl_cluster):
     primary = acl_cluster.wait_healthy()
-    [command] = commands("docs/how-to/acl-users.md", "Run administrative Sentinel commands")
+    [command] = commands("docs/security.md", "Run administrative Sentinel commands")
     for node in acl_cluster.lab.nodes:
         assert "NOPERM" in acl_cluster.sentinel(node.name, "REMOVE", "mymaster")
         assert node.output(command) == "1"

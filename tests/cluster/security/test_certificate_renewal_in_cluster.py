@@ -14,7 +14,7 @@ from cluster.helpers.tls import FILES, NODES, TLS_DIR, convert_to_tls, workers
 
 @pytest.fixture(scope="module")
 def encrypted(pytestconfig):
-    """This is the cluster of `redis-ha setup --address`, converted as docs/how-to/tls.md says."""
+    """This is the cluster of `redis-ha setup --address`, converted as docs/security.md says."""
     with cluster_from_setup(pytestconfig, "renewal") as plain:
         yield convert_to_tls(plain)
 

@@ -73,7 +73,7 @@ def test_a_second_setup_keeps_a_password_that_needs_quotes(lab):
 
 
 def test_setup_reads_the_documented_example(lab):
-    (text,) = sample_output("docs/how-to/passwords.md", "Forms of a password")
+    (text,) = sample_output("docs/security.md", "Forms of a password")
     assert setup_with(lab, text, "redis-ha setup --profile standard --client-auth given").returncode == 0
     assert_generated_server_accepts(lab, '"quoted" and\N{NO-BREAK SPACE}more')
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Restarts servers in the middle of docs/how-to/passwords.md."""
+"""Restarts servers in the middle of docs/security.md."""
 
 from cluster.helpers.findings import wait_finding
 from cluster.helpers.passwords import NEW_PASSWORD, NODES, accepting, add_new_password, remove_old_password

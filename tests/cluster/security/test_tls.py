@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Converts a running cluster to TLS with the commands of docs/how-to/tls.md, and then operates it.
+"""Converts a running cluster to TLS with the commands of docs/security.md, and then operates it.
 
 Redis and Sentinel accept only TLS, and every client presents a certificate. HAProxy forwards the
 encrypted connections unchanged.

@@ -16,9 +16,9 @@ SECRET = f"{ROOT_ONLY_DIR}/secret"
 STATE = f"find {ROOT_ONLY_DIR} -type f -printf '%p %u %g %m %s %A@ %C@\\n'"
 
 DOCUMENTED = [
-    ("docs/how-to/nodes.md", "Prepare a new node"),
-    ("docs/how-to/tls.md", "Convert a running cluster"),
-    ("docs/how-to/migrate-from-heartbeat.md", "Prepare servers that were restarted"),
+    ("docs/runbooks/operations.md", "Prepare a new node"),
+    ("docs/security.md", "Convert a running cluster"),
+    ("docs/migration.md", "Prepare servers that were restarted"),
 ]
 
 

@@ -12,9 +12,7 @@ ARGUMENTS = {"SET": "mymaster quorum 1", "CONFIG": "SET announce-port 1", "MONIT
 def test_sentinel_answers_or_rejects_each_command_as_documented(cluster):
     primary = cluster.wait_healthy()
     cluster.wait_sentinels_report(primary)
-    rows = re.findall(
-        r"^\| (`SENTINEL .*?) \| (Yes|No)", (TOP / "docs/how-to/migrate-from-sentinel.md").read_text(), re.M
-    )
+    rows = re.findall(r"^\| (`SENTINEL .*?) \| (Yes|No)", (TOP / "docs/migration.md").read_text(), re.M)
     assert rows
     for cell, works in rows:
         for name in re.findall(r"`SENTINEL (\S+)`", cell):

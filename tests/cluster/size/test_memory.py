@@ -146,7 +146,7 @@ def test_the_runbook_leads_to_a_maxmemory_that_fits_the_cgroup(cluster):
     cluster.discard_after_test()
     configured = cluster.info(cluster.wait_healthy(), "memory")["maxmemory"]
     cluster.redis("n3", "CONFIG", "SET", "maxmemory", "0")
-    (command,) = commands("docs/runbooks/memory.md", "Set `maxmemory`")
+    (command,) = commands("docs/troubleshooting.md", "Set `maxmemory`")
     assert "maxmemory is not set, and the node has 943 MB" in show(cluster, command)
     cluster.node("n3").run(["sh", "-ec", wait_finding(cluster, "n2", "maxmemory-too-high", "check")["remedy"]])
     assert cluster.info("n3", "memory")["maxmemory"] == configured

@@ -26,7 +26,7 @@ from cluster.helpers.standby import (
 )
 from documents import commands, sample_output
 
-RUNBOOK = "docs/runbooks/move-in.md"
+RUNBOOK = "docs/migration.md"
 TAKE_OVER = "redis-ha take-over --yes"
 both_profiles = pytest.mark.profiles("fast", "durable")
 

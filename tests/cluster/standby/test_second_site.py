@@ -32,7 +32,7 @@ from cluster.helpers.standby import (
 from documents import commands
 from observer.resp import Refused
 
-RUNBOOK = "docs/runbooks/second-site.md"
+RUNBOOK = "docs/runbooks/recovery.md"
 SWAPS = 4
 
 

@@ -30,7 +30,7 @@ def tutorial(_tutorial):
 
 def run_documented(cluster, heading):
     """Runs the command on a terminal, and confirms if it asks."""
-    (command,) = commands("docs/how-to/sync.md", heading)
+    (command,) = commands("docs/runbooks/operations.md", heading)
     with Terminal(cluster.node("n2"), command) as terminal:
         if terminal.expect('Type "sync" to continue: '):
             terminal.type("sync")

@@ -7,7 +7,7 @@ from cluster.helpers.findings import remedy_commands, report
 from cluster.helpers.updates import DAEMONS, LIBCRYPTO, outdated_processes, replace
 from documents import commands
 
-GUIDE = "docs/how-to/upgrade.md"
+GUIDE = "docs/runbooks/operations.md"
 
 
 def warnings(cluster):

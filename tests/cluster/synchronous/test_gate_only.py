@@ -134,7 +134,7 @@ def test_a_stale_read_port_acknowledges_no_write_that_could_be_lost(unfenced):
 
 def test_the_emergency_exit_keeps_every_address(cluster):
     primary = wait_counted(cluster)
-    (turn_off,) = commands("docs/how-to/synchronous.md", "Turn it off")
+    (turn_off,) = commands("docs/setup.md", "Turn it off")
     replicas = [name for name in cluster.names if name != primary]
     for name in replicas:
         cluster.pcs("node", "standby", name)
@@ -158,7 +158,7 @@ def test_the_emergency_exit_keeps_every_address(cluster):
 def test_without_gate_only_the_status_is_degraded(cluster):
     wait_counted(cluster)
     cluster.pcs("resource", "update", "redis", "gate_only=false")
-    (documented,) = commands("docs/how-to/synchronous.md", "Close Redis's own port")
+    (documented,) = commands("docs/setup.md", "Close Redis's own port")
     assert remedy_commands(wait_finding(cluster, "n1", "sentinel-bypasses-gate", state="degraded")) == [documented]
     assert report(cluster, "n1")["profile"] == "custom"
     cluster.wait(lambda: reachable(cluster, cluster.redis_port) == cluster.names, 30, "the filters are gone")
@@ -172,7 +172,7 @@ def test_without_gate_only_the_status_is_degraded(cluster):
 
 @pytest.mark.parametrize("profile", ["standard", "fast"])
 def test_a_running_cluster_becomes_durable(pytestconfig, profile):
-    (command,) = commands("docs/how-to/setup.md", "Change a cluster to durable")
+    (command,) = commands("docs/setup.md", "Change a cluster to durable")
     with new_lab(pytestconfig, "convert", token=TOKEN) as lab:
         cluster = ProfileCluster(lab, profile)
         cluster.wait_healthy()

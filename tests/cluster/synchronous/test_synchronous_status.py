@@ -13,7 +13,7 @@ from cluster.helpers.setup_cluster import SetupCluster, output_of
 from cluster.helpers.setup_steps import extend_setup
 from documents import commands, sample_output
 
-GUIDE = "docs/how-to/synchronous.md"
+GUIDE = "docs/setup.md"
 (TURN_ON,) = commands(GUIDE, "Turn it on in a running cluster")
 [TURN_OFF] = commands(GUIDE, "Turn it off")
 TOOLS = ("pcs", "crmsh")

@@ -8,7 +8,7 @@ from cluster.helpers.setup_cluster import output_of
 from cluster.helpers.setup_steps import setup_refusal
 from documents import commands
 
-GUIDE, HEADING = "docs/how-to/virtual-ip.md", "Change the address"
+GUIDE, HEADING = "docs/setup.md", "Change the address"
 
 pytestmark = pytest.mark.profiles("fast", "standard")
 

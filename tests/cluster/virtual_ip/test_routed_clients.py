@@ -11,7 +11,7 @@ REMOTE = "203.0.113.1"  # The first host of the guide, here on the client's mach
 
 @pytest.mark.profiles("fast", "standard")
 def test_address_leaves_a_node_without_a_default_route(cluster):
-    create, for_ipaddr2, for_vrrp = commands("docs/how-to/virtual-ip.md", "Clients behind a router")
+    create, for_ipaddr2, for_vrrp = commands("docs/setup.md", "Clients behind a router")
     client = cluster.lab.client
     connect = [
         "python3",

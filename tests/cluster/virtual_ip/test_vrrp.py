@@ -16,8 +16,8 @@ from cluster.helpers.status_screen import wait_for_screen
 from cluster.helpers.vrrp import RUN_DIR, address_stays, idle_subscriber, log_count, wait_moved
 from documents import commands
 
-GUIDE, HEADING = "docs/how-to/virtual-ip.md", "With VRRP"
-(SETUP,) = commands("docs/how-to/setup.md", HEADING)
+GUIDE, HEADING = "docs/setup.md", "With VRRP"
+(SETUP,) = commands("docs/setup.md", HEADING)
 PARENT, CHILD, HELPER = "keepalived.pid", "keepalived.vrrp.pid", "watch.process"
 VRRP = "meta l4proto 112"
 # This sends advertisements with the highest priority. The arguments are SOURCE DESTINATION VIP TTL.

@@ -8,7 +8,7 @@
  *   4. Start the replicas, and confirm that they have the dataset.
  *
  * A failure in step 1 or 2 changes nothing. After a failure in step 3 or 4, the same two steps are
- * repeated with the backup from step 2. See "Backup and restore" in docs/dev/cli.md.
+ * repeated with the backup from step 2. See "Backup and restore" in docs/dev/architecture.md.
  */
 #include "agents/cli/verbs/backup/restore.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * redis-ha node-info: prints what configuration management would otherwise have to parse from
- * redis.conf and from the agents' private files. The keys are in docs/reference/json.md.
+ * redis.conf and from the agents' private files. The keys are in docs/interfaces.md.
  */
 #include "agents/cli/verbs/node/local_node.h"
 

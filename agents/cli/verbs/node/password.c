@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * redis-ha password: one step of a password change on this node. See docs/dev/security.md.
+ * redis-ha password: one step of a password change on this node. See docs/dev/architecture.md.
  *
  * A step first checks everything, and then changes the files before the running programs. A program
  * that restarts at any moment therefore comes back in the same state or in the next one. Each part
@@ -46,7 +46,7 @@ static const char *find_obstacle(const struct password_run *run)
 {
     if (run->node.facts->is_one_of_several)
         return "the cluster has several Redis resources, which may share the files with the "
-               "password. See \"Change a password by hand\" in docs/how-to/passwords.md";
+               "password. See \"Change a password by hand\" in docs/security.md";
     if (run->obstacle)
         return run->obstacle;
     if (!run->in_use.count && !needs_no_password(run))

@@ -17,7 +17,7 @@
 constexpr int TEXT_MAX = 16 << 20;
 #define OWN_USERS                                                                                  \
     "the cluster has an ACL file or logs in with ACL users of its own. See \"Change a "            \
-    "password by hand\" in docs/how-to/passwords.md"
+    "password by hand\" in docs/security.md"
 
 static const struct field change_fields[] = {
     FIELD("old", struct password_change, old, .is_required = true, .is_verbatim = true),

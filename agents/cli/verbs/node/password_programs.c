@@ -348,7 +348,7 @@ const char *password_check_haproxy(const struct password_run *run)
     if (reads_auth_file && !haproxy_can_read(run->given))
         return text_format("the health checks in %s log in, so the password cannot have a space or "
                            "a tab at either end, a line break, or more than %d bytes. The "
-                           "generated backends need no password; see docs/how-to/haproxy.md",
+                           "generated backends need no password; see docs/haproxy.md",
                            run->node.haproxy_params.config, HAPROXY_PASSWORD_MAX);
     if (reads_auth_file || !haproxy_config_has(run, "AUTH"))
         return nullptr;

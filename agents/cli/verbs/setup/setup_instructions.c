@@ -306,7 +306,7 @@ static void print_notes(const struct plan *plan)
     if (plan->has_fence_race)
         print_fence_race_note(plan);
     fputs("Before production, read which ports to open and what your options give up:\n"
-          "  " PLAN_DOCUMENTATION "/how-to/setup.md#before-production\n",
+          "  " PLAN_DOCUMENTATION "/setup.md#before-production\n",
           stderr);
 }
 

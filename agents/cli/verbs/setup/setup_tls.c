@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * One certificate serves all nodes, as both server and client. It is installed where
- * docs/how-to/tls.md puts it, so a cluster is renewed in the same way however it got TLS.
+ * docs/security.md puts it, so a cluster is renewed in the same way however it got TLS.
  */
 #include "agents/cli/verbs/setup/setup_tls.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * The parameter `upstream` is the only thing that these verbs change in the cluster. redis-watch
- * does the rest (docs/dev/standby.md).
+ * does the rest (docs/dev/protocol.md).
  */
 #include "agents/cli/verbs/standby/site.h"
 

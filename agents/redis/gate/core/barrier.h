@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * The barrier decides when redis-gate may release a reply. It has no I/O and no clock, so the
- * simulation runs the same code. docs/dev/synchronous.md explains why the rule is sound.
+ * simulation runs the same code. docs/dev/protocol.md explains why the rule is sound.
  *
  * A reply is released once queries that were sent after it was read have shown two things. Each
  * query serves all clients at once.

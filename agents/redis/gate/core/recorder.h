@@ -2,7 +2,7 @@
 /*
  * The recorder decides when redis-gate writes its node's watermark in a durable epoch, and which
  * offset the node may then confirm. It has no I/O and no clock, so the simulation runs the same
- * code. docs/dev/synchronous.md explains what a watermark promises.
+ * code. docs/dev/protocol.md explains what a watermark promises.
  *
  * Each gate has one. That of the primary gets its requests from the local barrier, and those of the
  * replicas get theirs from the primary's gate.

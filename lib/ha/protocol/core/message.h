@@ -6,7 +6,7 @@
  *
  * A message has only what a decision depends on. Values for the operator are not part of it; see
  * lib/ha/redis_resource/messages/display.h. Fields and kinds may only be appended, because
- * different releases run side by side (docs/dev/compatibility.md).
+ * different releases run side by side (docs/dev/formats.md).
  */
 #ifndef RHA_LIB_HA_PROTOCOL_CORE_MESSAGE_H
 #define RHA_LIB_HA_PROTOCOL_CORE_MESSAGE_H

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The promotion quorum of synchronous mode. It has no I/O and no clock. docs/dev/synchronous.md has
+ * The promotion quorum of synchronous mode. It has no I/O and no clock. docs/dev/protocol.md has
  * the argument, and tests/model/quorum.pml is its model. The terms are those of Paxos.
  *
  * Each node is an acceptor, whose vote makes one statement that never becomes false:

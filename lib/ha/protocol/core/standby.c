@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Standby mode (docs/dev/standby.md) is an election that no server may win while any node has an
+ * Standby mode (docs/dev/protocol.md) is an election that no server may win while any node has an
  * upstream. Meanwhile the servers replicate from that upstream instead of being sealed.
  *
  * Each replication ID of the upstream gets an epoch without a primary, before any server attaches.

@@ -9,7 +9,7 @@
  *
  * A proxy node is observed by all nodes, and compared with the other proxy nodes. What it observes
  * never counts against a member, so that it cannot move the primary.
- * docs/dev/reachability.md gives the reasons.
+ * docs/dev/architecture.md gives the reasons.
  */
 #include "lib/ha/protocol/policy/policy.h"
 

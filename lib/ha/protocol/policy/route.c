@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Computes the route: where this node's clients must be sent (docs/dev/routing.md). Only the
+ * Computes the route: where this node's clients must be sent (docs/dev/architecture.md). Only the
  * primary's daemon opens a route, and says so in its state message. Every node repeats that until
  * it knows that the epoch has ended, or loses sight of the primary.
  */

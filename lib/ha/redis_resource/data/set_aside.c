@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * See "Backup and restore" in docs/dev/cli.md for when files are set aside.
+ * See "Backup and restore" in docs/dev/architecture.md for when files are set aside.
  */
 #include "lib/ha/redis_resource/data/set_aside.h"
 

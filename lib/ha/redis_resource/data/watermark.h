@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * The watermark file of a node in synchronous mode. In a durable epoch, redis-gate syncs a
- * watermark before it confirms anything. That makes two statements (docs/dev/synchronous.md):
+ * watermark before it confirms anything. That makes two statements (docs/dev/protocol.md):
  *
  *     No write beyond this position was acknowledged with my help.
  *     My AOF has this position, if it still has this extent.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * The fields of each server's INFO that `redis-ha status --json` shows as they are. To add one, see
- * "Displayed values" in docs/dev/daemons.md.
+ * "Displayed values" in docs/dev/architecture.md.
  */
 #ifndef RHA_LIB_HA_REDIS_RESOURCE_MESSAGES_INFO_VALUES_H
 #define RHA_LIB_HA_REDIS_RESOURCE_MESSAGES_INFO_VALUES_H

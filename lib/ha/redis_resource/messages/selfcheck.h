@@ -7,7 +7,7 @@
  *     redis-ha-checked 1 RESOURCE NODE
  *     NAME=VALUE
  *
- * Unknown names are ignored, so that a later release can add more. See docs/dev/cli.md.
+ * Unknown names are ignored, so that a later release can add more. See docs/dev/architecture.md.
  */
 #ifndef RHA_LIB_HA_REDIS_RESOURCE_MESSAGES_SELFCHECK_H
 #define RHA_LIB_HA_REDIS_RESOURCE_MESSAGES_SELFCHECK_H

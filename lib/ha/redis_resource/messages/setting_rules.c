@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Decides which settings must be equal on all servers, which differences harm clients, and which
- * values may be shown. docs/how-to/sync.md lists the same for operators.
+ * values may be shown. docs/runbooks/operations.md lists the same for operators.
  */
 #include "lib/ha/redis_resource/messages/differences.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * The state files of a Redis resource that describe its server and its role. See also
- * docs/dev/compatibility.md.
+ * docs/dev/formats.md.
  */
 #ifndef RHA_LIB_HA_REDIS_RESOURCE_SETTINGS_STATE_FILES_H
 #define RHA_LIB_HA_REDIS_RESOURCE_SETTINGS_STATE_FILES_H

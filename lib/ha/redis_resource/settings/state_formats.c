@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * The formats leave room for what a later release may add: more lines, and more values at the end
- * of a line. See docs/dev/compatibility.md.
+ * of a line. See docs/dev/formats.md.
  */
 #include "lib/ha/redis_resource/settings/state_formats.h"
 

@@ -2,12 +2,12 @@
 """Plans the changes that turn the cluster's nodes into those of the inventory.
 
 The plan depends only on what the nodes have reported, so the next run completes an interrupted
-one. Its actions are those of library/redis_ha_members.py. docs/dev/membership.md explains their order.
+one. Its actions are those of library/redis_ha_members.py. docs/dev/architecture.md explains their order.
 """
 
 from collections import Counter
 
-GUIDE = 'See "Add, replace and remove nodes" in docs/how-to/ansible.md.'
+GUIDE = 'See "Add, replace and remove nodes" in docs/ansible.md.'
 
 
 class Refusal(Exception):
@@ -239,7 +239,7 @@ class Plan:
         else:
             raise Refusal(
                 f"No proxy node is running from which {host['name']} could get haproxy.cfg. Start one, or add "
-                'one by hand, as under "Add a node" in docs/how-to/proxy-nodes.md.'
+                'one by hand, as under "Add a node" in docs/setup.md.'
             )
         export = self._action("", source, "export", id=source.get("view", source)["id"], config=redis.get("config", ""))
         return {"export": export, "redis": redis, "node_list": self._node_list()}

@@ -92,7 +92,7 @@ def renewal_problem(module, files):
         return None  # There is nothing to lose, for example because the certificate has expired.
     is_distrusted = handshake_problem({**files, "ca": old["ca"]}) or handshake_problem({**old, "ca": files["ca"]})
     if is_distrusted and is_loaded(module) is not False:
-        return 'the CA and the certificate cannot change in one run; see "Change the CA" in docs/how-to/tls.md'
+        return 'the CA and the certificate cannot change in one run; see "Change the CA" in docs/security.md'
     return None
 
 

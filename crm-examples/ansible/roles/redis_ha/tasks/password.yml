@@ -1,4 +1,4 @@
-# These are the steps of docs/how-to/passwords.md. All nodes finish a task before the next one begins.
+# These are the steps of docs/security.md. All nodes finish a task before the next one begins.
 - name: Predict the change of the password
   ansible.builtin.debug:
     msg: Would {{ 'accept both passwords, and use the new one' if redis_ha_has_two_passwords else 'remove the old password' }}.

@@ -42,7 +42,7 @@
   ansible.builtin.fail:
     msg: >-
       {{ 'HAProxy' if redis_ha_is_proxy else 'Redis' }} cannot be set up on this node, because
-      {{ redis_ha_node.conflict }}. Nothing was changed. See "Existing data" in docs/how-to/ansible.md.
+      {{ redis_ha_node.conflict }}. Nothing was changed. See "Existing data" in docs/ansible.md.
   when:
     - redis_ha_node.conflict != ''
     - redis_ha_node.cluster == 'none' or inventory_hostname not in redis_ha_plan.preparations
@@ -77,7 +77,7 @@
     msg: >-
       redis_ha_settings must not contain {{ refused | join(', ') }}, because a restart alone would
       leave Redis unreachable or without its data files. See "Change redis.conf" in
-      docs/how-to/ansible.md.
+      docs/ansible.md.
   vars:
     files: [dir, dbfilename, appenddirname, appendfilename]
     listeners: [bind, port, tls-port, tls-replication]

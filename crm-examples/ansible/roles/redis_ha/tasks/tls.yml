@@ -13,7 +13,7 @@
   ansible.builtin.fail:
     msg: >-
       redis_ha_tls_dir is set, but the existing Redis does not use TLS with the files in
-      /etc/redis-tls. Nothing was changed. See "Convert a running cluster" in docs/how-to/tls.md.
+      /etc/redis-tls. Nothing was changed. See "Convert a running cluster" in docs/security.md.
   when:
     - redis_ha_node.resource != '' and redis_ha_is_server
     - redis_ha_config.tls_cert_file | default('') != '/etc/redis-tls/redis.crt'

@@ -7,7 +7,7 @@ redis_ha_backup_files:
   timer: /etc/systemd/system/redis-ha-backup.timer.d/ansible.conf
   service: /etc/systemd/system/redis-ha-backup.service.d/ansible.conf
 
-# These follow docs/reference/platforms.md, by family. NAME stands for redis or valkey. The package of
+# These follow docs/platforms.md, by family. NAME stands for redis or valkey. The package of
 # the agents depends on that of IPaddr2. The role needs tar, which a minimal RHEL lacks.
 redis_ha_platforms:
   Debian:
