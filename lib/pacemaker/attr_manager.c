@@ -2,10 +2,10 @@
 /*
  * Writes a helper daemon's node attributes, and detects restarts of Pacemaker's controller.
  *
- * Pacemaker has no public function that sets an attribute, so the request is built here in the
- * format of attrd_updater 2.1 and 3.0. crm_ipc_send() spins while attrd does not read, and then
- * waits for the reply. It therefore runs on the reconnector's thread, with all pending changes in
- * one batch.
+ * Workaround for all versions: no public function sets an attribute, so the request is built here
+ * in the format of attrd_updater 2.1 and 3.0. crm_ipc_send() spins while attrd does not read, and
+ * then waits for the reply. It therefore runs on the reconnector's thread, with all pending changes
+ * in one batch.
  *
  * The request format is private to Pacemaker. If the connection cannot be made, or a request fails,
  * is refused or has no effect, a worker thread runs attrd_updater instead, which takes about 20 ms
@@ -24,7 +24,7 @@
 #include <errno.h>
 #include <libxml/parser.h>
 #include <string.h>
-/* Since 3.0.0, crm_ipc_connect() is declared only in this header, which no other one includes. */
+/* Since 3.0.0, crm_ipc_connect() is deprecated, and only this separate header declares it. */
 #ifdef __has_include
 #if __has_include(<crm/common/ipc_client_compat.h>)
 #include <crm/common/ipc_client_compat.h>
@@ -299,6 +299,7 @@ static bool has_taken_effect(const struct update *update)
 
     do {
         cleanup_strlist struct strlist values = {};
+        /* Workaround for 2.1: outside an agent, a query without a node lists all nodes. */
         int rc = attrd_query("--node=localhost", update->name, deadline, &values);
 
         if (rc && rc != -ENODATA)

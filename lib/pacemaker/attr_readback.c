@@ -16,7 +16,10 @@ static void add_attribute(xmlNode *nvpair, void *data)
     const char *name = element_get(nvpair, "name");
     const char *value = element_get(nvpair, "value");
 
-    /* Pacemaker 2.1 leaves the element of a deleted attribute behind, without a value. */
+    /*
+     * Workaround: Pacemaker 2.1 leaves the element of a deleted attribute behind, without a value.
+     * Its source does not explain that. 2.1.7 has rewritten the deletion (73b8c03387).
+     */
     if (name && !str_is_empty(value)) {
         strlist_add(&readback->values, xasprintf("%s=%s", name, value));
         if (!strlist_contains(&readback->names, name))

@@ -314,8 +314,9 @@ int cib_delete_meta(const char *resource, const char *name, struct deadline dead
 }
 
 /*
- * Pacemaker rewrites this file on every configuration change, but stops doing so after a write has
- * failed. The stamp therefore also changes periodically.
+ * Workaround for all versions (based_io.c): Pacemaker rewrites this file on every configuration
+ * change, but stops doing so after a write has failed. The stamp therefore also changes
+ * periodically.
  */
 #define CIB_FILE "/var/lib/pacemaker/cib/cib.xml"
 constexpr int STAMP_PERIOD_MS = 600000;
@@ -380,7 +381,10 @@ static int parse_attrd_reply(char *output, struct strlist *values)
     return is_understood ? 0 : tool_reject_output("attrd_updater");
 }
 
-/* In the environment of a resource agent, version 2.1.5 ignores --all. */
+/*
+ * Workaround for 2.1.5, fixed in 2.1.6 (160a6afc82): in the environment of a resource agent,
+ * attrd_updater ignores --all.
+ */
 int attrd_query(const char *scope, const char *name, struct deadline deadline,
                 struct strlist *values)
 {

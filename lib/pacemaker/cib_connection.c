@@ -20,8 +20,8 @@ static void disconnect(void)
 }
 
 /*
- * Frees a reply, and returns a copy of it. Since 2.1.9, Pacemaker attaches private data to every
- * element and attribute, which xmlFreeDoc() would leak.
+ * Workaround for 2.1.9 and later, seen in 3.0.0: Pacemaker attaches private data to every element
+ * and attribute, which xmlFreeDoc() would leak. This frees a reply, and returns a copy of it.
  */
 static xmlNode *to_plain_xml(xmlNode *reply)
 {

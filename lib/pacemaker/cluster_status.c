@@ -64,7 +64,10 @@ int cluster_status_query(struct deadline deadline, struct cluster_status **clust
         return tool_reject_output(is_valid_status(status) ? effective_program() : "crm_mon");
     if (cluster_status_has(*cluster, "/all/pacemaker-result/summary"))
         return 0;
-    /* crm_mon exits with 0 while Pacemaker starts or ends, and if it cannot read the CIB. */
+    /*
+     * Workaround for all versions (pcmk_status.c): crm_mon exits with 0 while Pacemaker starts or
+     * ends, and if it cannot read the CIB.
+     */
     cluster_status_free(cluster);
     *cluster = nullptr;
     tool_set_failure("crm_mon could not get the status of the cluster");
@@ -112,7 +115,10 @@ void cluster_status_free(struct cluster_status **cluster)
     xmlFreeDoc((xmlDoc *)*cluster);
 }
 
-/* crm_mon escapes exit reasons twice. A parser would reject the plain & of other values. */
+/*
+ * Workaround for all versions (failed_action_xml()): crm_mon escapes exit reasons twice. A parser
+ * would reject the plain & of other values.
+ */
 static void decode_entities(char *text)
 {
     static const char *const entities[][2] = {

@@ -25,7 +25,8 @@
  *
  * `managed` disregards the maintenance of single nodes. The actions are the enabled operations, and
  * always include `stop`. `own` is true if the primitive itself contains the operation. An action is
- * repeated if it differs between nodes. `local-node` is present if any parameter has a `node`.
+ * repeated if it differs between nodes. `local-node` is present if any parameter has a `node`, and
+ * `redis-ha` uses the values of that node. Time-based rules are evaluated at each query.
  *
  * In an XPath expression, id() finds a primitive, group or clone in constant time. A predicate
  * should use it, because any other search would be repeated for each candidate.

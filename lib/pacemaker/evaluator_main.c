@@ -3,6 +3,10 @@
  * redis-ha-cib prints the effective configuration, or the attributes that an XPath expression
  * selects in it, one in each line. It honors CIB_file, and has the exit codes of Pacemaker's tools.
  * The caller enforces the deadline.
+ *
+ * It is a program of its own, so that agents need not load Pacemaker's libraries, and a failed
+ * assertion in them cannot end a daemon. The election never waits for it. crm_resource would need
+ * one run for each value, and does not show operations.
  */
 #include "config.h"
 

@@ -15,7 +15,10 @@
 #include <crm/pengine/rules.h>
 #include <crm/pengine/status.h>
 
-/* Pacemaker has no numeric version macro, so the series is recognized by its constants. */
+/*
+ * Pacemaker has no numeric version macro, so the series is recognized by its constants. 215 stands
+ * for 2.1.5 and 2.1.6, 217 for the rest of 2.1, and 300 for 3.0.
+ */
 #if !defined(PCMK_DEFAULT_ACTION_TIMEOUT_MS)
 #define PACEMAKER_SERIES               215
 #define PCMK_DEFAULT_ACTION_TIMEOUT_MS crm_get_msec(CRM_DEFAULT_OP_TIMEOUT_S)

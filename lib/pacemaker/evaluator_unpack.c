@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Has the scheduler's library unpack the CIB. Pacemaker 3 hands out only those resources that are
- * active on a node. The library therefore gets a copy of the CIB whose only history is that of an
- * imaginary node, on which every primitive has started.
+ * Has the scheduler's library unpack the CIB.
+ *
+ * Workaround for 3.0.0 and later (scheduler_internal.h): Pacemaker hands out only those resources
+ * that are active on a node. The library therefore gets a copy of the CIB whose only history is
+ * that of an imaginary node, on which every primitive has started.
  */
 #include "lib/base/str.h"
 #include "lib/pacemaker/evaluator_private.h"
@@ -65,7 +67,10 @@ static xmlNode *build_input(xmlNode *cib)
                         "member", nullptr);
     xml_find(copy->doc, "/cib/configuration/resources//primitive[@id]", add_start,
              ensure_child(ensure_child(state, "lrm"), "lrm_resources"));
-    /* Since 2.1.9, every element needs private data, which only Pacemaker can attach. */
+    /*
+     * Workaround for 2.1.9 and later (pcmk__xml_new_private_data()): every element needs private
+     * data, which only Pacemaker can attach.
+     */
     return copy_xml(copy);
 }
 

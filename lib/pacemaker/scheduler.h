@@ -6,6 +6,10 @@
  * Running the scheduler (crm_simulate) takes about 0.1 s, so results are prepared while the CIB is
  * quiet. When a result is needed, the CIB's version shows within a millisecond whether the prepared
  * one is still valid. If it is not, the scheduler runs again.
+ *
+ * The simulated transition lacks the failure that is reported afterwards. If that one reaches
+ * migration-threshold, the real transition first stops the failed instance and the resources that
+ * are ordered after it. The successor does not wait for those stops.
  */
 #ifndef RHA_LIB_PACEMAKER_SCHEDULER_H
 #define RHA_LIB_PACEMAKER_SCHEDULER_H

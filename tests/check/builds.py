@@ -73,7 +73,6 @@ def as_documented():
                 "make install DESTDIR=DIR",
                 "tests/check/run --list",
                 "make site",
-                "make update-reference",
             )
         ]
         found = shell(top, *commands, *added, DESTDIR=str(root))

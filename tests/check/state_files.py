@@ -28,12 +28,17 @@ PREFIXES = {"helper_path": ("watch", "feed"), "gate_path": ("gate",), "keepalive
 
 
 def table():
-    lines = [line for line in source.text(PAGE).splitlines() if line.startswith("| `")]
-    rows = [Row(*(cell.strip() for cell in line.strip("|").split("|"))) for line in lines]
-    return [
-        row._replace(name=row.name.strip("`"), agents=AGENTS if row.agents == "all" else row.agents.split(", "))
-        for row in rows
-    ]
+    """Returns a row for each file. The text before a table names its directory, and a bold row the agents."""
+    rows, directory, agents = [], "", ()
+    for line in source.text(PAGE).splitlines():
+        if match := re.fullmatch(r"These are in `(.*)/AGENT/ID/`\.", line):
+            directory, agents = {root: name for name, root in ROOTS.items()}[match[1]], ()
+        elif match := re.fullmatch(r"\| \*\*(.*)\*\* \|", line):
+            agents = AGENTS if match[1] == "all" else match[1].split(", ")
+        elif line.startswith("| `"):
+            names, *cells = (cell.strip() for cell in line.strip("|").split("|"))
+            rows += [Row(name.strip("`"), directory, agents, *cells) for name in names.split(", ")]
+    return rows
 
 
 def string_macros(path):

@@ -3,6 +3,10 @@
  * Each action is a separate process, so an agent keeps its state in files. The run directory is
  * empty after a boot, whereas the state directory is persistent. docs/dev/formats.md lists
  * every file.
+ *
+ * Facts with one writer and one lifetime share a record of NAME=VALUE fields. A file stays apart if
+ * its age or existence has a meaning, if keepalived, HAProxy or OpenSSL reads it, or if it is a
+ * list whose names are data, such as one line for each node.
  */
 #ifndef RHA_LIB_HA_RESOURCE_STATE_FILE_H
 #define RHA_LIB_HA_RESOURCE_STATE_FILE_H
@@ -61,7 +65,8 @@ struct state_edit {
 /*
  * Locks the file against other edits, such as those of a forced action, and parses it into an
  * initialized record. The caller changes that, and calls state_edit_commit() without waiting for
- * anything. A lock that is held for a second is ignored. Readers need none.
+ * anything. A lock that is held for a second is ignored, so that a frozen process cannot fail a
+ * stop. Readers need none, because the file is replaced atomically.
  */
 struct state_edit state_record_edit(const char *directory, const char *name,
                                     const struct field *table, void *record);
@@ -82,6 +87,9 @@ struct state_edit state_record_edit(const char *directory, const char *name,
  * Sets a transient attribute of this node, or deletes it if `value` is NULL. An unchanged value is
  * not written again, because each write runs a program and updates the CIB on every node. Outside a
  * cluster this does nothing. A failure is logged, and the next monitor retries.
+ *
+ * Workaround for Pacemaker 3.0.1 and later (ipc_attrd.c): attrd_updater retries for 15 s without
+ * attrd, so it gets only a share of the action's time.
  */
 void attribute_publish(const struct ocf_context *context, const char *name, const char *value);
 /* Works like attribute_publish(), but writes with `set`, which returns 0 or -errno. */

@@ -5,7 +5,12 @@
  * The protocol lowers the promotion score at once. Pacemaker would then cancel the Promoted monitor
  * and move the role without having seen a failure, so on-fail, the fail count and alerts would not
  * apply. This module delays the new score until the monitor has run, unless that delay could
- * prolong the write downtime.
+ * prolong the write downtime. docs/dev/pacemaker.md has the three paths.
+ *
+ * With on-fail=block, the hang of a primary has ended its epoch, so it stays suspended until the
+ * operator acts. With on-fail=ignore, Pacemaker still follows the scores, so a delayed score would
+ * leave the cluster without a primary. Only on-fail=demote lets the monitor report first and still
+ * have the role moved, because any later demotion, promotion or start settles such a failure.
  */
 #ifndef RHA_REDIS_WATCH_PACEMAKER_FAILURE_H
 #define RHA_REDIS_WATCH_PACEMAKER_FAILURE_H
