@@ -4,6 +4,10 @@
  *
  * ocf-tester validates against a DTD, but ships one from 2009, so we install our own
  * resource-agent.dtd. Its declarations cannot be inlined, because Pacemaker would log errors.
+ *
+ * This does not use libxml2, because an agent is started for every action. On Debian 12, that
+ * library brings ICU and libstdc++ with it, and raises the CPU time of meta-data from 0.9 to 2.0
+ * ms.
  */
 #include "lib/base/str.h"
 #include "lib/ocf/ocf.h"

@@ -3,6 +3,9 @@
  * The framework for an OCF resource agent: the environment that Pacemaker passes to an action, the
  * action table, exit codes and the exit reason. It follows the OCF Resource Agent API 1.1 and
  * Pacemaker's extensions (OCF_RESKEY_CRM_meta_*). An agent's main() only calls ocf_main().
+ *
+ * Only `start` and `validate-all` may fail for an invalid parameter. A failed stop would lead to
+ * fencing, and Pacemaker would record a failed reload as a failed start.
  */
 #ifndef RHA_LIB_OCF_OCF_H
 #define RHA_LIB_OCF_OCF_H

@@ -47,7 +47,7 @@ void child_prepare(int input, int output, int status_fd);
 /*
  * Sets no_new_privs, which is inherited and cannot be undone. Set-user-ID bits and file
  * capabilities then have no effect. SELinux keeps the next program in our domain, unless its policy
- * allows `nnp_transition`; see docs/dev/architecture.md.
+ * allows `nnp_transition`; see docs/dev/architecture.md#selinux.
  */
 void child_forbid_new_privileges(void);
 /* Permanently drops all of the child's capabilities except those whose bit is set in `mask`. */

@@ -5,7 +5,13 @@
  * A seccomp filter keeps it from running other programs, and from using kernel interfaces that a
  * server has no use for. Landlock keeps it from changing files outside the paths that were allowed,
  * and from tracing other processes of its user. Reading files and using the network stay possible.
- * A part that the kernel lacks is left out. See docs/dev/architecture.md.
+ * A part that the kernel lacks is left out.
+ *
+ * Redis needs this because every application can reach Lua. Sentinel is not confined: it has no
+ * Lua, and may be configured to run scripts. Unlike the mount namespaces and the list of permitted
+ * calls in a distribution's unit, this needs no mount, and a new release cannot fail for using a
+ * new call. Landlock cannot forbid programs, because it would have to permit the dynamic loader,
+ * which runs any of them, and it does not see programs in memory.
  */
 #ifndef RHA_LIB_PROCESS_SANDBOX_H
 #define RHA_LIB_PROCESS_SANDBOX_H

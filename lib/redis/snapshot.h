@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Downloads a server's dataset as an RDB file, using the replication protocol.
+ *
+ * `valkey-cli --rdb` is no substitute: it does not announce its version, and so receives an old RDB
+ * format, and a child process could not report progress.
  */
 #ifndef RHA_LIB_REDIS_SNAPSHOT_H
 #define RHA_LIB_REDIS_SNAPSHOT_H

@@ -3,6 +3,11 @@
  * Tests renewed certificates with real TLS handshakes before a program loads them. Redis, Sentinel
  * and HAProxy all use these tests. The functions read files, and some connect to a server, so they
  * must not run on an event loop.
+ *
+ * Only a running server knows which client certificates it accepts. A renewal is detected by
+ * comparing the files' ctime with the age of the process, so no state has to be kept. An expired
+ * certificate causes no restart, which would disconnect clients that are still being served. The
+ * servers read the operator's paths, so a restart loads even files that were refused.
  */
 #ifndef RHA_LIB_REDIS_TLS_CHECK_H
 #define RHA_LIB_REDIS_TLS_CHECK_H

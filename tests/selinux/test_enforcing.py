@@ -3,6 +3,10 @@
 
 The tests run in order on one cluster without the RPM's policy module, and then on another with it. After each, the kernel
 must have logged no denial. Without the module, that of `nnp_transition` is how a program stays in Pacemaker's domain.
+
+They take about 25 minutes, and cover neither systemd, nor RHEL's own builds of the programs, nor traffic between nodes. A
+plain Redis stands in for redis-gate, which a single server does not run. qemu 7.2 can store a wrong result if a `setcc`
+instruction causes a page fault, so suspect that if a program behaves inexplicably in this machine only.
 """
 
 import re

@@ -3,6 +3,8 @@
  * Reads from the location constraints whether a resource is deliberately kept off a node. Only what
  * the operator has fixed counts: the names of nodes and their permanent attributes. A rule about
  * the time or a transient attribute describes a passing state.
+ *
+ * `redis-ha` ignores the status attribute and failed probes of a resource on such a node.
  */
 #include "agents/cli/facts/private.h"
 

@@ -5,6 +5,10 @@
  * The agent's `stop` kills a server that is still saving shortly before the timeout, because a
  * failed stop would get the node fenced. Writes since the last completed save then exist only on
  * the other servers. This module does no I/O.
+ *
+ * No command starts a save just to measure it. A failed one can make a primary reject writes, and
+ * its fork may exhaust the memory. With `save ""`, a stop does not save, since the operator may
+ * have good reasons to keep the data off the disk.
  */
 #ifndef RHA_CLI_FACTS_SAVE_FIT_H
 #define RHA_CLI_FACTS_SAVE_FIT_H

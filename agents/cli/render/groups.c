@@ -2,6 +2,8 @@
 /*
  * Reduces the findings to one for each cause. Symptoms are folded into the finding that explains
  * them, and findings that differ only in their node are merged. JSON and metrics do neither.
+ *
+ * A symptom may have a second cause. It then reappears when the first is gone.
  */
 #include "agents/cli/render/render.h"
 

@@ -1,14 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The generated backends (docs/dev/architecture.md). The user declares one with a `defaults`
- * section named BACKEND:KIND:RESOURCE, which has its health checks. Its servers and their states
- * follow from the route of that Redis resource.
+ * The generated backends. The user declares one with a `defaults` section named
+ * BACKEND:KIND:RESOURCE, which has its health checks. Its servers and their states follow from the
+ * route of that Redis resource.
  *
  * The section BACKEND:readiness declares a backend for the checks of a load balancer. Its only
  * server gets no traffic, and is enabled while this node can serve clients.
  *
  * They are written to a file that HAProxy loads after the user's. The routes are in its comments,
  * so it is all the routing state that a node has, and a reload cannot undo a change.
+ *
+ * The route names the usable servers, so the health checks of `setup` only test the port, and can
+ * only veto new connections. The price is that nothing stands in for a dead haproxy-watch, and that
+ * a busy or full server keeps getting new clients. Any server would pass such a check, so
+ * `health-of` has only the primary, and for 10 s the previous one. Readers are routed too, because
+ * a check cannot tell a stalled link from a busy primary, and would close them all during a slow
+ * command.
  */
 #ifndef RHA_HAPROXY_SERVER_BACKENDS_H
 #define RHA_HAPROXY_SERVER_BACKENDS_H

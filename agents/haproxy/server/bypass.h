@@ -2,6 +2,13 @@
 /*
  * Finds the user's own servers that lead to a Redis resource. The route does not control them, so
  * in synchronous mode their clients would bypass redis-gate.
+ *
+ * 1. haproxy-watch lists them in <haproxy>-own-backends. No gate starts for the first time while
+ *    any node does, nor for 30 s afterwards, since that HAProxy may only be restarting. A state
+ *    file of Redis carries this refusal across a reboot.
+ * 2. Once the route has a gate, the agent loads no configuration that has them.
+ * 3. An HAProxy that is found to run one anyway is terminated. One that was running before the
+ *    route had a gate is left alone, and keeps the mode from being reported as on.
  */
 #ifndef RHA_HAPROXY_SERVER_BYPASS_H
 #define RHA_HAPROXY_SERVER_BYPASS_H

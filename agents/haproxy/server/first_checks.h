@@ -2,7 +2,12 @@
 /*
  * A new worker considers every server up until its first health check has ended, and keeps the
  * connections that it has made meanwhile. This module covers that time for the Redis servers in the
- * user's own backends ("The first checks" in docs/dev/architecture.md).
+ * user's own backends.
+ *
+ * The usual check fails on a replica only at its timeout, because `tcp-check expect` waits for more
+ * data. Until then, a server is marked down if it was down in the previous worker, or if it has no
+ * verdict and another has passed. It is marked up as soon as it passes. The clients of one that
+ * fails are closed. Servers of other programs are left alone.
  */
 #ifndef RHA_HAPROXY_SERVER_FIRST_CHECKS_H
 #define RHA_HAPROXY_SERVER_FIRST_CHECKS_H

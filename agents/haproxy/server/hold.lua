@@ -4,7 +4,28 @@
 -- primary, and refuses it if that backend is full. hold.c lists those backends.
 -- Each of HAProxy's threads runs its own copy. The script uses none of the libraries that
 -- tune.lua.openlibs can remove, and works with either tune.lua.bool-sample-conversion.
--- docs/dev/architecture.md explains why HAProxy's own rules and retries cannot do this.
+--
+-- HAProxy's own means cannot do this:
+--
+-- - A `tcp-request content` rule on nbsrv() is evaluated again only when the client sends data or
+--   inspect-delay ends, not when a server comes up.
+-- - `retries` wait for up to a second after a refusal, and end when no server is up. A very short
+--   `timeout connect` would break distant nodes.
+-- - `option abortonclose` also hits clients that half-close while the primary is healthy.
+--
+-- The action reads only HAProxy's own state, so it depends on neither haproxy-watch nor Corosync.
+-- If it raises an error, HAProxy forwards the connection. Statistics are expensive and built for
+-- each thread, so an idle thread reads them rarely, and a stopping worker can take that long to
+-- exit.
+--
+-- A held connection is closed after 15 s, at a reload or a stop, and when its client half-closes or
+-- sends more than tune.bufsize. Nothing that it has sent is forwarded then. A new one is closed at
+-- once if the backend is full, or if half of maxconn is held. One for a primary whose loss has not
+-- been noticed yet is closed after `timeout connect`. The read port holds its connections too if it
+-- falls back on the primary.
+--
+-- One race remains. The kernel closes the sockets of a dying process one by one, so a client that
+-- shares its busy CPU can reconnect before the idle connection is closed, and is then reset.
 
 local HOLD_MS = 15000        -- This must be less than the section's inspect-delay.
 local POLL_MS = 2

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Finds HAProxy's processes, and checks their listeners.
+ *
+ * An HAProxy that was started outside the cluster is never adopted. Ours depends on variables that
+ * only the agent sets, and on a stats socket in a directory of root's.
  */
 #ifndef RHA_HAPROXY_SERVER_PORTS_H
 #define RHA_HAPROXY_SERVER_PORTS_H

@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * What a configuration serves: the ways from a listener to a backend with servers. `haproxy -c`
- * accepts a file that has lost them, so a reload compares them with those of the loaded one
- * ("What a reload must keep" in docs/dev/architecture.md). This does no I/O.
+ * accepts a file that has lost them, so a reload compares them with those of the loaded one. This
+ * does no I/O.
+ *
+ * Each service has to remain under any name and port. A backend of the user's is recognized by the
+ * role that its tcp-check expects, or by the servers of a route. A file that has lost exactly its
+ * last frontend for reads, and still has another, cannot be told from an edit. A start is not
+ * guarded, because no running HAProxy could be kept instead.
  */
 #ifndef RHA_HAPROXY_SERVER_SERVICES_H
 #define RHA_HAPROXY_SERVER_SERVICES_H

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * A plan depends only on its arguments, so it can be repeated at any time.
+ *
+ * A new server needs a reload, because spare entries would clutter the statistics, and `add server`
+ * ignores `default-server`. A new address or port needs none, so that a broken haproxy.cfg cannot
+ * prevent leaving synchronous mode.
  */
 #include "agents/haproxy/watch/plan.h"
 

@@ -2,6 +2,12 @@
 /*
  * Decides whether a load balancer should send clients to this node. That does not depend on whether
  * there is a primary, so a failover never waits for the balancer.
+ *
+ * A node is not ready while HAProxy is being stopped, without quorum or in a minority, while it is
+ * unfit to hold a virtual IP, and before it has any route. Nor is it if all routes have been open
+ * for 3 s, during which its HAProxy was degraded and another was not. The other nodes probe its
+ * write port and the port of the balancer's checks. If either is blocked on all nodes, the status
+ * is DOWN.
  */
 #ifndef RHA_HAPROXY_WATCH_READINESS_H
 #define RHA_HAPROXY_WATCH_READINESS_H

@@ -7,6 +7,10 @@
  * If redis-watch is running, a crashed or hung primary is not necessarily reported at once.
  * Pacemaker would recover this server before it promotes another, so redis-watch moves the role
  * first.
+ *
+ * An action waits for Redis for at most a third of its timeout, whatever down_after is. A monitor
+ * would otherwise have no time left to query redis-watch, and would start a new one, which begins
+ * to time the hang again.
  */
 #include "agents/redis/agent/redis.h"
 
@@ -390,6 +394,12 @@ static enum ocf_exit report_past_crash(const struct redis_server *server, bool i
  * not a success. Before a role change it cancels that monitor, and takes the entry's removal as
  * the confirmation. Without an entry, it waits for the monitor's timeout plus cluster-delay. Each
  * monitor therefore succeeds while the ring is stalled, and at least once after the election.
+ *
+ * The node's direct confirmation has the transition key of the previous DC, so the new one logs
+ * "Foreign event" and later "did not send cancel result". That wait is still possible if a replica
+ * was already degraded and its monitor does not run during the stall, if a parameter is invalid,
+ * and before the demotion of a degraded primary. The other agents have no roles, and are not
+ * affected.
  */
 static bool should_defer_degradation(const struct ocf_context *context)
 {

@@ -1,6 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Maps the state of the server to the exit code and the exit reason of a monitor. It does no I/O.
+ *
+ * Where two codes are given, the second applies to the primary.
+ *
+ *     Stopped, or a foreign server responds      7; 9 after a crash of the primary
+ *     Unresponsive for down_after                1 or 9; 190 or 191 while redis-watch spares it
+ *     Rejects our login, at maxclients, or TLS   190 or 191, because the server is alive
+ *     Loading, or busy with a script             0 or 8
+ *     Replica                                    0; 190 without a link, or if it cannot save
+ *     Primary                                    8; 191 if it cannot save, or rejects writes
+ *     Unknown                                    1 or 9
  */
 #include "agents/redis/agent/redis.h"
 

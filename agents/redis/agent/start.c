@@ -39,6 +39,10 @@ constexpr int OPEN_FILES = 10032;     /* The default maxclients, plus 32 for Red
  * The score adds thousandths of the memory to the size of a process. With the share of the
  * cluster's daemons, the kernel kills the server before them, but not for the leak of a much larger
  * program. If Pacemaker is exempt from the OOM killer, Redis must not inherit that.
+ *
+ * Redis's own values, 0 for a primary and 200 for a replica, do not serve. With 200 on a node of
+ * 270 MB, the kernel killed Corosync, which locks up to 200 MB and whose death gets the node
+ * fenced.
  */
 static int choose_oom_score(const struct redis_server *server)
 {
@@ -56,7 +60,10 @@ static int choose_oom_score(const struct redis_server *server)
     return raised_by < 0 ? share : MIN(raised_by + share, 1000);
 }
 
-/* Has the kernel kill a fork first. The values are added to the score of choose_oom_score(). */
+/*
+ * Has the kernel kill a fork first. The values are added to the score of choose_oom_score(). A fork
+ * is about as large as its server, and only a save is lost with it.
+ */
 static void add_oom_options(const struct redis_server *server, struct strlist *command)
 {
     if (redis_conf_value(server->conf, "oom-score-adj"))

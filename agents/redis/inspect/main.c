@@ -2,6 +2,11 @@
 /*
  * redis-inspect serves the requests of lib/ha/redis_resource/messages/inspect.h. They come from
  * root and are trusted, unlike anything that a server sends.
+ *
+ * It does not run as the Redis user, who could stop it, and whose files it could then write. It
+ * stays running, because loading OpenSSL would cost more than a comparison. redis-watch has one
+ * process for each job, so a probe never waits for a comparison, and the one that talks to
+ * strangers has no password. Only worker threads call it, so no failover waits for it.
  */
 #include "agents/redis/inspect/files.h"
 #include "agents/redis/inspect/sync.h"

@@ -122,7 +122,14 @@ int64_t kernel_setting(const char *name)
     return parse_leading(text, INT64_MAX);
 }
 
-/* The kernel's IPv4 settings and its count of sockets in TIME_WAIT cover IPv6 as well. */
+/*
+ * The kernel's IPv4 settings and its count of sockets in TIME_WAIT cover IPv6 as well.
+ *
+ * HAProxy closes first, so those sockets are on its side, and haproxy.cfg has no substitute for
+ * tcp_tw_reuse. `option nolinger` loses the reply for a client that has shut down its sending side.
+ * A port range in `source` works only with the node's own address, and after a reload new
+ * connections fail on the ports that the old worker still uses.
+ */
 static void report_ports(void)
 {
     int64_t reuse = kernel_setting("net/ipv4/tcp_tw_reuse");

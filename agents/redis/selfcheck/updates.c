@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * A package manager replaces a file by renaming a new one over it. A process keeps the old file
- * mapped, which /proc/PID/maps then marks as deleted (see proc(5)).
+ * mapped, which /proc/PID/maps then marks as deleted (see proc(5)). Unlike a query of the package
+ * manager, that works whoever has replaced the file.
  */
 #include "agents/redis/selfcheck/private.h"
 

@@ -194,6 +194,8 @@ static void write_users(const struct sentinel_identity *self, FILE *out)
  * PSUBSCRIBE have a different format, which Sentinel only treats as a sign of life. Renaming the
  * command thus leaves sentinel-feed and our other Sentinels as the only sources of a new primary. A
  * node without Corosync depends on the published messages, so it is exempt.
+ *
+ * Anyone who can publish there could otherwise redirect Sentinel's clients and obtain its password.
  */
 static void write_hello_filter(const struct ocf_context *context, const char *name, FILE *out)
 {

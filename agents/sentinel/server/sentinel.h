@@ -47,7 +47,9 @@ extern const struct param sentinel_param_table[];
 /*
  * Options for SENTINEL SET. Sentinel demotes a primary that it knows as a replica, as it does until
  * it hears of the promotion. With these names, the server rejects SLAVEOF and CONFIG REWRITE, and
- * with them the transaction that would also close its clients.
+ * with them the transaction that would also close its clients. Sentinel still logs
+ * +convert-to-slave. Renaming EXEC instead would depend on the permissions of its ACL user. A
+ * primary outside the cluster keeps its failover.
  */
 #define SENTINEL_NO_DEMOTION                                                                       \
     "rename-command SLAVEOF disabled-slaveof rename-command CONFIG disabled-config"

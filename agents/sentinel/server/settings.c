@@ -17,7 +17,8 @@ constexpr int COMMAND_MS = 2000; /* The timeout of each command. */
 /*
  * Sentinel does not start a failover until twice the failover-timeout has passed since the previous
  * one, which is dated 1970 if there was none. This value therefore prevents all failovers by
- * Sentinel and leaves promotions to Pacemaker.
+ * Sentinel and leaves promotions to Pacemaker. The priority 0 of our servers is not enough, because
+ * a replica outside the cluster has its own.
  */
 #define FAILOVER_TIMEOUT "17592186224416" /* This is 2^44 ms plus three minutes. */
 

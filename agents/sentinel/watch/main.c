@@ -12,6 +12,9 @@
  *
  * Sentinel is polled once a second. The replies provide the node attributes, and show whether a
  * promotion still has to be passed on.
+ *
+ * That epoch begins with Corosync's ring number, so it far exceeds Sentinel's own counter. A
+ * Sentinel that misses a promotion learns of it from a peer within two seconds.
  */
 #include "agents/sentinel/server/applied.h"
 #include "agents/sentinel/server/sentinel.h"

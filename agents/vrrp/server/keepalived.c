@@ -1,7 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * keepalived runs in the foreground of its own session, and does not restart its child, so that
- * vrrp-watch handles every failure in the same way. docs/dev/architecture.md explains the timers.
+ * vrrp-watch handles every failure in the same way.
+ *
+ * The holder advertises every 50 ms, and a backup takes over after nine missed advertisements,
+ * which is 0.4 to 0.5 s after the loss. The standard three intervals of 150 ms would allow that
+ * after 0.3 s, just when a partitioned backup learns that it is in a minority, and after three lost
+ * packets.
+ *
+ * The peers come from CPG, because Corosync's node list would be wrong for a separate client
+ * network. Unicast keeps our advertisements away from routers, so the router ID can have a default.
  */
 #include "agents/vrrp/server/keepalived.h"
 

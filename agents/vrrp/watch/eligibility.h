@@ -1,7 +1,24 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Decides whether this node may hold the virtual IP. VRRP then chooses among the nodes that may.
- * This module performs no I/O. docs/dev/architecture.md gives the reasons for its rules.
+ * This module performs no I/O.
+ *
+ * - Heartbeats can only veto. Requiring them would drop the address on all nodes when their port is
+ *   closed.
+ * - A node without redis-watch counts as reachable. With two servers and a voter there is thus no
+ *   veto, since a server cannot tell its own partition from the loss of the other. `setup` keeps
+ *   the clone off voters, which would take the address when they are partitioned.
+ * - An unresponsive HAProxy disqualifies its node, but a degraded one only if another is healthy.
+ *   Without a primary, all are degraded, and hold new connections.
+ * - A node without its own address is ineligible. The virtual IP would become the interface's
+ *   primary address, and take the other one along when it leaves.
+ * - A starting node waits for an advertisement, or until CPG shows that there is no holder. It
+ *   would otherwise take the address before the holder has it as a peer, or behind a firewall.
+ * - A backup that hears nothing asks the holder through CPG first, because a verdict takes seconds.
+ *   If the answer is late, the wrong node may hold the address until its verdict. A holder that
+ *   cannot send looks like a firewall on all nodes, so it too is replaced only after its verdict. A
+ *   backup that has stayed out waits for Corosync's timeout if the holder is lost.
+ * - Of several holders, the one that most nodes hear stays, and then the lowest node ID.
  */
 #ifndef RHA_VRRP_WATCH_ELIGIBILITY_H
 #define RHA_VRRP_WATCH_ELIGIBILITY_H

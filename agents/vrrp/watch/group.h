@@ -2,6 +2,9 @@
 /*
  * The CPG group of a resource's vrrp-watch daemons. It distributes in advance what a takeover
  * needs: the peers' addresses and the holder's client connections. A takeover never waits for it.
+ *
+ * HAProxy's `peers` could replicate the connections too, but would need another open port and
+ * changes to the operator's haproxy.cfg.
  */
 #ifndef RHA_VRRP_WATCH_GROUP_H
 #define RHA_VRRP_WATCH_GROUP_H

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Restarts a keepalived that has exited or hangs. Either would leave the virtual IP on this node
- * while another one takes it over.
+ * while another one takes it over. It does so in maintenance mode too, because the other node has
+ * taken the address in any case.
  */
 #ifndef RHA_VRRP_WATCH_SUPERVISOR_H
 #define RHA_VRRP_WATCH_SUPERVISOR_H

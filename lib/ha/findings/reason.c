@@ -3,6 +3,9 @@
  * Carries a finding through Pacemaker, as an exit reason that begins with "[id name=value]".
  * Pacemaker keeps only 128 bytes of a reason, so the tag comes first and has only the arguments
  * that rules and remedies need. In values, spaces, "]" and "%" are percent-encoded.
+ *
+ * The tag is no node attribute, so that it appears and disappears together with the result that it
+ * explains, and triggers no transition.
  */
 #include "lib/ha/findings/findings.h"
 

@@ -5,6 +5,8 @@
  * needs no other source and may miss any number of them.
  *
  * This module only encodes, decodes and orders messages; it does no I/O.
+ *
+ * A receiver never asks Pacemaker, and keeps its route if all senders die.
  */
 #ifndef RHA_LIB_HA_ROUTING_ROUTE_H
 #define RHA_LIB_HA_ROUTING_ROUTE_H

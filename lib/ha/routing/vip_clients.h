@@ -1,7 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Drains the clients that are connected to this node's HAProxy through a virtual IP that moves.
- * Addresses are numeric. docs/dev/architecture.md gives the reasons for the design.
+ * Addresses are numeric.
+ *
+ * haproxy-watch does this when the kernel reports the removal, because IPaddr2 gives no earlier
+ * sign, and a standby may stop redis-watch before the address. Clients are closed at once, although
+ * one that reconnects before the next holder responds waits a second for its SYN to be repeated.
+ * With a later close, every command in the gap would fail, whereas libraries replace a closed
+ * connection without an error.
+ *
+ * Drained sockets have no TCP_USER_TIMEOUT. It ends the retransmissions without a reset, so a
+ * client with half a reply would wait forever.
  */
 #ifndef RHA_LIB_HA_ROUTING_VIP_CLIENTS_H
 #define RHA_LIB_HA_ROUTING_VIP_CLIENTS_H

@@ -17,6 +17,12 @@ struct monitor {
  * A closed socket lingers for a minute or more, in which its client may use the same port with
  * another holder. If that one is lost, the old socket would ignore the client instead of resetting
  * it.
+ *
+ * Such a client would hang for minutes despite keepalive. A socket with more than an initial window
+ * of data stays, because its client may still be waiting for that reply. Destroying 28,000 sockets
+ * takes 0.2 s. A kernel without the fix "tcp: fix forever orphan socket caused by tcp_abort" (6.11,
+ * backported to 6.1) leaks those whose FIN was never acknowledged. Nodes without HAProxy are not
+ * covered.
  */
 static void destroy_old_sockets(const char *address)
 {

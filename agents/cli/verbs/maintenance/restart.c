@@ -6,7 +6,7 @@
  *
  * A server is stopped only while it is a replica of a primary that has just responded, so the
  * dataset always stays in memory on another node. Each step is verified, and anything unexpected
- * stops the run. See "Orderly stop" in docs/dev/architecture.md.
+ * stops the run. That includes a failover or a lost node, which reduce redundancy.
  */
 #include "agents/cli/verbs/safeguards/maintenance_lock.h"
 

@@ -1,10 +1,31 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * redis-ha password: one step of a password change on this node. See docs/dev/architecture.md.
+ * redis-ha password: one step of a password change on this node.
  *
  * A step first checks everything, and then changes the files before the running programs. A program
  * that restarts at any moment therefore comes back in the same state or in the next one. Each part
  * compares before it changes, so repeating a step completes it.
+ *
+ * One node changes at a time, so the command needs neither SSH nor a channel for secrets. Every
+ * password that any node logs in with is always accepted by every server and by its files.
+ *
+ *     Step    Requires                                Changes, in this order       Attribute
+ *     add     No node has switched in another change  Record, redis.conf, Redis    `old` last
+ *     use     All nodes have the attribute, and all   redis.conf, Redis, the auth  `switching`,
+ *             servers accept the password             files, the daemons           `new` last
+ *     finish  No node has another value, and all      redis.conf, Redis, record    Deleted first
+ *             servers replicate with the password
+ *
+ * - The record has both passwords. It lies beside `auth`, so that a node which joins gets it too.
+ * - Every step takes the password, so that a `finish` which comes too early is refused, instead of
+ *   canceling the change. Canceling needs no step of its own.
+ * - The attribute is permanent, because a voter has no redis-watch to ask, and may be offline. It
+ *   is a keyword, because even a hash would allow offline guessing.
+ * - There is no lock across nodes, so a tool can run a step on all at once. Two operators must not
+ *   finish and cancel a change at the same moment.
+ * - With --admin, the monitor user's password is a hash of the administrator's, so that all nodes
+ *   agree on it. A conversion is such a change too, because it needs the same order across the
+ *   nodes. Its `use` also reopens the replication link.
  */
 #include "agents/cli/verbs/node/password.h"
 

@@ -2,6 +2,10 @@
 /*
  * No program is restarted or reloaded, so no client loses its connection. An error reply may quote
  * a password or its hash, and is therefore never shown.
+ *
+ * Pacemaker may turn a reload of HAProxy into a restart. A program that does not confirm the
+ * password counts as a failure. After an edit by hand, it is the monitor that has redis-watch
+ * reread the password, once it has logged in with it.
  */
 #include "agents/cli/verbs/node/password.h"
 

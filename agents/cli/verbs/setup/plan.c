@@ -502,7 +502,11 @@ static void add_installation(const struct plan *plan, struct strlist *variables)
         template_add(variables, "installation", text_format("%s-installed", resource));
 }
 
-/* A second Redis shares the memory with the first, and only the operator can divide that. */
+/*
+ * A second Redis shares the memory with the first, and only the operator can divide that. A limit
+ * below an existing dataset would evict keys or reject writes, so a node that may have data gets
+ * none either. install.sh repeats the test for files on each node.
+ */
 bool plan_sets_default_maxmemory(const struct plan *plan)
 {
     bool is_new = !plan->has.redis && !plan->second && !plan->may_have_data;

@@ -45,6 +45,12 @@ static size_t count_problems(const struct facts *facts, struct findings *finding
 /*
  * Applies the rules of `check` to the last self-checks. The nodes are asked only to confirm a
  * problem, or to fill a gap that would otherwise be reported as OK. An outage is reported at once.
+ *
+ * Only root can ask them. For a member of haclient, a problem lasts until the next result, and a
+ * node without Redis knows nothing of the self-checks. Confirming a problem makes a remedy show at
+ * once, and needs no list of the events that invalidate a result.
+ *
+ * Unlike `check`, this simulates a failover only if a constraint could keep the role off a node.
  */
 static void evaluate(struct facts *facts, int64_t wait_ms, struct findings *findings)
 {

@@ -3,6 +3,13 @@
  * libqb dumps the live buffer with blocking calls, so a dump first goes to the run directory, which
  * is in memory. redis-save-blackbox moves it to the state directory. After a crash, the next daemon
  * starts that program.
+ *
+ * That way a stalled disk cannot keep a crashed process alive, but the dump is lost if the node
+ * reboots first. SIGKILL leaves none. While the disk stalls, only the newest dump of each kind
+ * waits.
+ *
+ * libqb does not replace lib/base/log.c, because its syslog can block, and its log drops the lines
+ * of concurrent threads. A worker's messages are therefore only in the log.
  */
 #include "agents/redis/watch/blackbox/blackbox.h"
 

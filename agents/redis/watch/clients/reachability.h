@@ -2,6 +2,20 @@
 /*
  * Makes the judgment of protocol/policy/reachability.c known: to the programs that place the
  * virtual IP, to the log, and to redis-ha.
+ *
+ * That judgment has these limits:
+ *
+ * - While only two servers run, nothing is judged. Of three, one that can neither send nor receive
+ *   leaves no pair to compare with, so a second fault is only reported.
+ * - The loss of less than a fifth of the packets moves nothing. If Corosync stalls right after a
+ *   fault, that seems up to 0.9 s longer than it was.
+ * - If no node can connect to another's Redis, the virtual IP moves to the primary's node.
+ * - A filter that all nodes share causes one move if it shows only on the node that has the job, as
+ *   one that matches just the virtual IP does. The third node is not tried.
+ * - An unreachable replica that alone has the newest data wins an election and stays the primary.
+ *   One that has won a tie is replaced only if all other nodes are present.
+ * - A node is probed at only one of its virtual IPs.
+ * - That a repair moves nothing assumes fencing or no-quorum-policy=demote.
  */
 #ifndef RHA_REDIS_WATCH_CLIENTS_REACHABILITY_H
 #define RHA_REDIS_WATCH_CLIENTS_REACHABILITY_H

@@ -4,6 +4,8 @@
  * colocation alone proves nothing: the address may be the public one of a web service.
  *
  * These functions block, so they must run on a worker's thread.
+ *
+ * `redis-ha` does not decide this itself, because its user may be unable to read redis.conf.
  */
 #ifndef RHA_REDIS_WATCH_CLIENTS_VIPS_H
 #define RHA_REDIS_WATCH_CLIENTS_VIPS_H

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Exchanges messages with the other watches of this resource, and tracks the ring and the quorum.
+ *
+ * Quorum notifications use a connection of their own. If only the one to CPG breaks, the lease is
+ * lost, and all other nodes must report again.
  */
 #include "agents/redis/watch/cluster/membership.h"
 

@@ -2,6 +2,10 @@
 /*
  * Keeps an entry for each epoch and the totals, merges what the other nodes report, and composes
  * the local display record.
+ *
+ * The totals cannot be derived from the entries, since only the latest promotions have one. In
+ * synchronous mode, an outage lasts until the gate acknowledges writes, which can be long after the
+ * promotion.
  */
 #include "agents/redis/watch/core/history_private.h"
 

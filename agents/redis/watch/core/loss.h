@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Measures packet loss by the gaps in the numbers of one peer's heartbeats. The result is only
- * shown to the operator. The election never sees it.
+ * shown to the operator. The election never sees it. Corosync's own counters would be too slow,
+ * with about one ping a second.
  */
 #ifndef RHA_REDIS_WATCH_CORE_LOSS_H
 #define RHA_REDIS_WATCH_CORE_LOSS_H

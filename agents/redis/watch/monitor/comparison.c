@@ -7,6 +7,10 @@
  * Users that only the primary had are gone when it crashes, and all servers then look the same. A
  * replica that lacked them therefore keeps its last result after a failover has promoted it, until
  * its own users change. To notice that, it compares its server with itself.
+ *
+ * Exchanging digests would save the connection to the primary, but Corosync may be unencrypted, and
+ * the digest of a user is a password hash. The interval is long because ACL LIST takes a server up
+ * to 15 ms with 5,000 users, CONFIG GET up to 0.4 ms, and TLS two handshakes.
  */
 #include "agents/redis/watch/monitor/comparison.h"
 

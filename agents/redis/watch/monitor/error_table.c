@@ -3,6 +3,9 @@
  * Sentinel's INFO includes the whole table, and Sentinel repeats that request ten times a second
  * until it has a reply. Once one reply takes longer than that, the requests pile up, and the server
  * stalls until it counts as hung. Only CONFIG RESETSTAT empties the table.
+ *
+ * The reset comes too late if a single reply carries hundreds of thousands of errors while
+ * Sentinel's request is due. The server then stalls before it reads the reset.
  */
 #include "agents/redis/watch/monitor/error_table.h"
 

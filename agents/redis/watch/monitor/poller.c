@@ -5,6 +5,16 @@
  * protocol/policy/hang.c decides whether that is a hang, but this module decides how much of the
  * time counts. Up to 30 s of CPU work on a slow command are excluded, or of a primary's wait for
  * memory, and 60 s while loading data.
+ *
+ * It also applies the settings that the cluster needs:
+ *
+ * - replica-priority 0 cannot always be told from a line of the operator's, which `redis-ha check`
+ *   reports. Without it, a forgotten Sentinel on another machine could promote a replica.
+ * - Redis's memory test after a crash would take 1.8 to 9 s with 3.4 GB.
+ * - Deleting 4 million keys before a full sync would take 9 s. In the background, that needs at
+ *   most 8 % more memory.
+ * - lua-time-limit is left alone. Time on a CPU is no hang, and rule 5 needs no BUSY reply, since
+ *   it stops a server that has not confirmed a pause for any reason.
  */
 #include "agents/redis/watch/monitor/poller.h"
 

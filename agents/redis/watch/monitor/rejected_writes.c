@@ -4,7 +4,7 @@
  * its next full sync. Redis resets that counter at a restart but not at a full sync, whereas the
  * gap survives a restart in the RDB file. The state is therefore kept in the state directory.
  *
- * See "Differences between running servers" in docs/dev/architecture.md.
+ * No gate counts such a replica, and protocol/policy/rejected_writes.c keeps it out of elections.
  */
 #include "agents/redis/watch/monitor/rejected_writes.h"
 

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Keeps the clients that do not pass HAProxy away from a local replica that has rejected writes.
+ *
+ * The read-only virtual IP leaves such a replica because its status is `syncing`, a value that
+ * existing constraints already exclude.
  */
 #ifndef RHA_REDIS_WATCH_ROUTING_DIRECT_READERS_H
 #define RHA_REDIS_WATCH_ROUTING_DIRECT_READERS_H

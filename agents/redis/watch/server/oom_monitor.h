@@ -2,6 +2,9 @@
 /*
  * Notices that the kernel has killed the local server, or a fork of it, for lack of memory, and
  * that the server waits for memory. The results go into the display record.
+ *
+ * Only a primary is excused while it waits for memory. A replica is treated like any hung one. If
+ * the daemon is stalled too, it sees nothing, and the other nodes treat its node as silent.
  */
 #ifndef RHA_REDIS_WATCH_SERVER_OOM_MONITOR_H
 #define RHA_REDIS_WATCH_SERVER_OOM_MONITOR_H

@@ -5,6 +5,11 @@
  * hashes, so it never leaves the process. The text of a difference contains neither.
  *
  * This code parses what clients have stored in a server, so only redis-inspect may call it.
+ *
+ * Nothing tells which server is right, so what would be harmful on a replica is a surplus if the
+ * primary lacks it. A surplus does not bar a switchover. Versions are compared by release and not
+ * by RDB format, because a later release may also send new commands. The election ignores them,
+ * since the newest data matter more than redundancy.
  */
 #ifndef RHA_LIB_HA_REDIS_RESOURCE_MESSAGES_DIFFERENCES_H
 #define RHA_LIB_HA_REDIS_RESOURCE_MESSAGES_DIFFERENCES_H

@@ -3,6 +3,10 @@
  * The display record has the values of one node that the other nodes show to the operator. It is
  * text with NAME=VALUE fields, which redis-watch appends to each state message that it sends. The
  * election never sees it. Times that end in `_s` are Unix times, or 0 if they are unknown.
+ *
+ * It is no message of its own, because every CPG message makes the token rotate, and a separate one
+ * could describe another moment than the state does. A new status requests a state message, whereas
+ * a value from INFO waits for the next one.
  */
 #ifndef RHA_LIB_HA_REDIS_RESOURCE_MESSAGES_DISPLAY_H
 #define RHA_LIB_HA_REDIS_RESOURCE_MESSAGES_DISPLAY_H

@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The fields of each server's INFO that `redis-ha status --json` shows as they are. To add one, see
- * "Displayed values" in docs/dev/architecture.md.
+ * The fields of each server's INFO that `redis-ha status --json` shows as they are.
+ *
+ * To add one from a section that lib/redis/info.h lists:
+ *
+ * 1. Add it to INFO_VALUES.
+ * 2. Add a sample value to INFO_LINE in tests/unit/test_format_status.c.
+ * 3. Describe the key in docs/interfaces.md.
  */
 #ifndef RHA_LIB_HA_REDIS_RESOURCE_MESSAGES_INFO_VALUES_H
 #define RHA_LIB_HA_REDIS_RESOURCE_MESSAGES_INFO_VALUES_H

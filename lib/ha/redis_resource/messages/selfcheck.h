@@ -7,7 +7,11 @@
  *     redis-ha-checked 1 RESOURCE NODE
  *     NAME=VALUE
  *
- * Unknown names are ignored, so that a later release can add more. See docs/dev/architecture.md.
+ * Unknown names are ignored, so that a later release can add more.
+ *
+ * selfcheck.def lists the facts. Each is a line of its own, so that a check that is killed still
+ * reports what it has found. They are no node attributes, because those could carry only a
+ * selection, which would have to follow every new rule, and each change would start a transition.
  */
 #ifndef RHA_LIB_HA_REDIS_RESOURCE_MESSAGES_SELFCHECK_H
 #define RHA_LIB_HA_REDIS_RESOURCE_MESSAGES_SELFCHECK_H

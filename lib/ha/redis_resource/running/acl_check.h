@@ -2,6 +2,9 @@
 /*
  * Checks that the server accepts every command that a promotion or demotion needs. An ACL may
  * forbid a command, or `rename-command` may have removed it. The checks do not modify the server.
+ *
+ * They run at each start of a server or of redis-watch, and make that start fail. An adopted server
+ * is then left alone, because redis-watch would stop a primary that it cannot pause.
  */
 #ifndef RHA_LIB_HA_REDIS_RESOURCE_RUNNING_ACL_CHECK_H
 #define RHA_LIB_HA_REDIS_RESOURCE_RUNNING_ACL_CHECK_H

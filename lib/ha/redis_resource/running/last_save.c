@@ -55,6 +55,8 @@ struct last_save last_save_update(const struct ocf_context *context, const struc
 /*
  * Redis deletes the file of a failed save, so a disk that was too small has free space again. It
  * counts as full if the dataset might not fit, unless the save has failed for lack of its fork.
+ * Only the server's log shows that. If it logs only to syslog, a killed fork on such a disk
+ * therefore moves the role.
  */
 int last_save_check_directory(const struct ocf_context *context, const struct save_place *place,
                               int64_t dataset_bytes)

@@ -2,6 +2,9 @@
 /*
  * The process table shows whether a server exists, and its response to INFO shows its role. A
  * server that the agent did not start is either adopted or classified as foreign.
+ *
+ * The PID in INFO counts only if that process listens locally, because the reply may come from
+ * another machine that now has the address.
  */
 #include "lib/ha/redis_resource/running/probe.h"
 

@@ -2,7 +2,27 @@
 """Plans the changes that turn the cluster's nodes into those of the inventory.
 
 The plan depends only on what the nodes have reported, so the next run completes an interrupted
-one. Its actions are those of library/redis_ha_members.py. docs/dev/architecture.md explains their order.
+one. Its actions are those of library/redis_ha_members.py.
+
+If the members disagree about the node list, one member's list is first restored on all. The order
+has these reasons:
+
+- A dead node and its replacement are exchanged in one reload. Adding first would leave two of four
+  votes, and removing first would pass through two nodes. A dead server is never exchanged with a
+  proxy node, which has no vote. Synchronous mode still changes one server at a time.
+- A dead node is removed only while there is a primary. Its removal ends the election's wait for it,
+  and only `force-promote` may give up its data.
+- A running node leaves last, after all new ones have caught up, unless a new machine takes its
+  name. A running proxy node leaves only while the HAProxy of another is up.
+- A node ID is never used twice, because epochs, votes and the history refer to it. The old machine
+  is then a stranger to Corosync, even if it returns with an address that is listed again.
+- A new node gets the files of one with the same job. It thus has the same password, even during a
+  change, and any edits that were made by hand.
+- The constraints precede the entry in the node list, or Pacemaker would probe for programs that the
+  node lacks. So does the fence device, because Pacemaker may fence a listed node that it has never
+  seen. The device of a running node of the same name changes only after that has stopped.
+
+No command is safe for every layout, so the finding `node-offline` prints none for a lost node.
 """
 
 from collections import Counter
