@@ -5,6 +5,10 @@
  * standby, which takes over first. It fails over, and its links break.
  *
  * Its writes are anonymous entries of its streams, so datasets are compared by their ancestry.
+ *
+ * The first promotion must have all writes of the upstream, replaced data must be saved and never
+ * return, and the cluster must accept no write once its own standby has taken over. A promotion
+ * counts as forced if the operator has given up every node that has the last write.
  */
 #include <string.h>
 #include <sys/param.h>

@@ -3,6 +3,10 @@
  * Makes sure that the AOF on disk has what the server has reported, before a watermark vouches for
  * it. INFO alone does not show that: the files may have been deleted, and with I/O threads it has
  * offsets that are not written yet.
+ *
+ * The gate syncs whatever `appendfsync` is, once for each batch and off Redis's only thread. It
+ * misses a failure that only Redis's own sync has seen, before a gate has opened that file. If it
+ * may not read the files, only redis-watch notices their loss, which takes up to 1.5 s.
  */
 #ifndef RHA_REDIS_GATE_AOF_SYNC_H
 #define RHA_REDIS_GATE_AOF_SYNC_H

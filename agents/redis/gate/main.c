@@ -4,6 +4,10 @@
  * starts it as root. It listens on PORT at each ADDRESS and on the Unix socket SOCKET, and becomes
  * the given user before it reads any input. Standard input is the watermark file.
  * Everything else arrives on that socket.
+ *
+ * The gate keeps serving while redis-watch restarts. Every poll carries all settings and
+ * credentials, so there is nothing to resynchronize, and no need to read root's files. It uses
+ * libevent directly, because lib/loop does not offer its buffers.
  */
 #include "agents/redis/gate/poller.h"
 #include "agents/redis/gate/responder.h"

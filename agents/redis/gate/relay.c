@@ -5,9 +5,11 @@
  * replies that number grows nowhere but in release_hold().
  *
  * Requests are also limited by the barrier's window, so that the replicas stay close. Each client
- * may always use its share of it, so one with small requests does not queue behind a bulk load.
- * The window is narrowed while a client's buffer is full of held replies. Otherwise a publisher
- * would outrun its subscribers, and Redis would close them as if they were slow.
+ * may always use its share of it, so one with small requests does not queue behind a bulk load. The
+ * window is narrowed while a client's buffer is full of held replies. Otherwise a publisher would
+ * outrun its subscribers, and Redis would close them as if they were slow. The window counts
+ * requests, because the gate cannot know what they will write. A short script that writes megabytes
+ * thus delays everybody.
  */
 #include "agents/redis/gate/relay.h"
 

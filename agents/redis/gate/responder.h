@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * On a replica of a durable epoch, answers the requests of the primary's gate. A request names an
- * offset, and the answer says up to where the local watermark confirms it.
+ * offset, and the answer says up to where the local watermark confirms it. If the watermark has
+ * that offset already, the server is not queried: that the node has not ended the epoch shows what
+ * a link shows without disks.
  */
 #ifndef RHA_REDIS_GATE_RESPONDER_H
 #define RHA_REDIS_GATE_RESPONDER_H

@@ -3,6 +3,13 @@
  * Finds a broken link: two members that cannot exchange heartbeats, although a third one exchanges
  * them with both. Each end names the other in its heartbeats, and the third node tells both if they
  * agree. A lost node names nobody, so it is never taken for an end.
+ *
+ * Some cases still wait for Corosync, because they would need a membership protocol of our own: a
+ * failover while the link is between two replicas, neither of which takes the virtual IP then, a
+ * second failover, and any after a daemon has restarted or one end has been fenced. The rebooted
+ * end stalls Corosync again until it is powered off, which can leave a synchronous successor
+ * without a replica's vote. A hang behind a broken link has no second witness, so it counts only
+ * after 30 s. A link to a proxy node or a voter is not recognized.
  */
 #include "lib/ha/protocol/core/core.h"
 

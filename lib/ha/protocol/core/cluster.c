@@ -539,7 +539,8 @@ static uint64_t last_seen_ms(const struct protocol *p, const struct protocol_mem
 /*
  * Rule 3: judges whether the local server lags by CURRENT_MS or more, by timing how long it needs
  * to reach an offset that the primary has reported. A primary that is out of contact or busy writes
- * nothing that we know of, so the judgment stands while Corosync excludes a lost one.
+ * nothing that we know of, so the judgment stands while Corosync excludes a lost one. One that is
+ * seen but idle does count, because readers miss those writes too.
  */
 static void measure_lag(struct protocol *p, const struct protocol_member *primary)
 {

@@ -113,6 +113,8 @@ bool protocol_is_before(const struct protocol_position *a, const struct protocol
 /*
  * Rule 3: returns true if the server has loaded less than the stored position, for example from the
  * wrong directory, an old backup or a truncated file. The number of keys is no evidence either way.
+ * Such a server is still ranked at the stored position, so advice to the operator must go by what
+ * it has loaded.
  */
 static bool loaded_less_than_stored(const struct protocol *p, const struct protocol_position *own)
 {
@@ -174,7 +176,9 @@ static uint64_t skip_empty_epochs(const struct protocol *p, const struct protoco
  *
  * A server that starts as a primary, or is made one, takes a new replication ID and reports the
  * previous one as replid2. So do its replicas, and so does the server itself after a demotion.
- * Whether other servers have more of that epoch is left to the ranking.
+ * Whether other servers have more of that epoch is left to the ranking. Data that an operator has
+ * started deliberately is thus not discarded. Its epoch is lost with a restart or a full sync, and
+ * with an AOF it is never known.
  */
 static uint64_t replid2_epoch(const struct protocol *p)
 {
@@ -350,7 +354,8 @@ void protocol_timeline_add(struct protocol *p, const struct redis_timeline *time
 /*
  * Rule 4: adds the newest timeline of a state message. After a power failure, a node can reuse an
  * epoch that it had announced but not persisted. With intact disks, that one had no writes, so the
- * timeline of the running primary replaces it.
+ * timeline of the running primary replaces it. Nothing does so in a standby, or once that primary
+ * has ended.
  */
 void protocol_learn_timeline(struct protocol *p, const struct redis_state_message *state)
 {

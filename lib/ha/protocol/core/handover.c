@@ -10,6 +10,10 @@
  * The offset of a paused primary still grows, for example by PINGs. The replicas that have all
  * writes therefore read the stream to its end before they are sealed.
  *
+ * The ranking cannot ignore those PINGs instead: an offset does not show what is a write, and the
+ * old primary would need a full sync. Pausing before the scores change would need no cancellation,
+ * but would add Pacemaker's reaction time to the downtime of every switchover.
+ *
  * This file also tracks the operator's switchover request and decides how long clients stay blocked
  * on the previous primary.
  */
@@ -292,7 +296,10 @@ static void step_catching_up(struct protocol *p)
     }
 }
 
-/* Rule 6: resumes writes if the pause has reached its time limit without a result. */
+/*
+ * Rule 6: resumes writes if the pause has reached its time limit without a result. That counts from
+ * the server's confirmation, since a running script blocks writes in any case.
+ */
 static void limit_pause(struct protocol *p)
 {
     if (!has_elapsed(p, p->handover.paused_ms, PAUSE_MS))

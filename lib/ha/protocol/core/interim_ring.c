@@ -7,6 +7,7 @@
  *
  * There is no membership protocol. All other daemons must take part, and each can enter only once
  * per epoch, because entering ends the epoch. If a second node fails, the rest wait for corosync.
+ * They also wait if a replica cannot write its epoch file.
  */
 #include "lib/ha/protocol/core/core.h"
 

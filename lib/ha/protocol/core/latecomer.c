@@ -2,6 +2,9 @@
 /*
  * A cluster that resumes after an outage without all of its servers may leave newer data behind.
  * The files of such a server are set aside before it replicates, because a full sync replaces them.
+ *
+ * Later timelines inherit the position of that resumption, because a latecomer hears only of the
+ * newest. What it has only in memory is not kept.
  */
 #include "lib/ha/protocol/core/core.h"
 

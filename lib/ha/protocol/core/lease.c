@@ -3,6 +3,11 @@
  * Decides whether the local server may accept writes (rule 5). There are four layers: the lease
  * itself, CLIENT PAUSE while there is no lease, SIGSTOP and SIGKILL for a server that does not
  * confirm the pause, and min-replicas-to-write in case this daemon fails.
+ *
+ * The primary derives from the replicas' last state messages whether they are armed, so a restart
+ * of this daemon or a ring change needs no rule of its own. Without node_down_after, a tick always
+ * renews the lease, or two frozen daemons would get a healthy primary demoted. Unlike link state, a
+ * grant can restore an expired lease, or one brief delay would pause writes until a stall ends.
  */
 #include "lib/ha/protocol/core/core.h"
 
@@ -206,7 +211,8 @@ static bool needs_lease(const struct protocol *p)
 
 /*
  * Returns the interval between ticks. While all other nodes are armed and their grants arrive,
- * neither ticks nor links add to the lease. Ticks then only show whether the ring works.
+ * neither ticks nor links add to the lease. Ticks then only show whether the ring works. Each costs
+ * corosync dozens of token rotations.
  */
 static uint64_t tick_interval_ms(struct protocol *p)
 {
@@ -484,7 +490,8 @@ void protocol_kill(struct protocol *p)
 
 /*
  * Rule 2: returns true if the other nodes will wait for the local primary to pause before they
- * begin a new epoch, so that no signal is needed.
+ * begin a new epoch, so that no signal is needed. A stopped one is then resumed, or it would stay
+ * suspended forever.
  */
 static bool peers_wait_for_pause(const struct protocol *p)
 {
@@ -618,6 +625,7 @@ void protocol_reconcile_pause(struct protocol *p, unsigned role_reasons)
  * if it has no replicas, or if they are too busy to acknowledge, as under heavy write load. It may
  * have it only while this daemon has a lease. After a slow command, no replica has acknowledged
  * recently, and the next write comes before any change. So a durable epoch leaves it to the gate.
+ * The gate has no use for the setting, since it would hold NOREPLICAS like any other reply.
  */
 static bool may_write_without_replicas(const struct protocol *p)
 {

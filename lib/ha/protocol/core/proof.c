@@ -315,7 +315,9 @@ static uint64_t latest_epoch_of_others(const struct protocol *p,
 /*
  * Returns true if no server has followed the last unproven promotion of `winner`, and the others
  * have an epoch that was unknown then. A forced promotion needs no promises, so they may have begun
- * that epoch afterwards, and the operator has never given up its writes.
+ * that epoch afterwards, and the operator has never given up its writes. Writing the forced epoch
+ * to the CIB first is no remedy, because Pacemaker may replace the CIB by an older copy. With five
+ * servers, a vote for the first of two forced promotions can probably hide the others' epoch.
  */
 static bool has_diverged(const struct protocol *p, const struct protocol_member *winner)
 {
@@ -584,6 +586,7 @@ bool protocol_must_be_durable(const struct protocol *p, const struct quorum_serv
 /*
  * Sets the fields of the claimed epoch that concern the quorum. Majorities of consecutive epochs
  * must intersect, so a proven one keeps the servers of its parent, except for `p->claim.change`.
+ * Any other takes all known servers.
  */
 void protocol_configure_epoch(const struct protocol *p, struct redis_timeline *timeline)
 {

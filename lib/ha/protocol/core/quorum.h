@@ -25,7 +25,10 @@ struct quorum_position {
     uint64_t epoch, offset;
 };
 
-/* The node IDs of the servers that count in an epoch. An asynchronous epoch has none. */
+/*
+ * The node IDs of the servers that count in an epoch. An asynchronous epoch has none. Their number
+ * is limited so that a heartbeat fits into one datagram.
+ */
 struct quorum_servers {
     uint32_t count;
     uint32_t node[QUORUM_SERVERS_MAX];

@@ -204,7 +204,9 @@ bool protocol_is_managed_replica(const struct protocol *p)
 
 /*
  * Returns true if the replica has no link, and cannot get one until a script on the primary ends.
- * Redis would retry without a pause, and each attempt would look like a failed full sync.
+ * Redis would retry without a pause, and each attempt would look like a failed full sync. Not
+ * counting those would not do: if the script ends between PSYNC and the fallback to SYNC, the
+ * replica gets a link without offsets or acknowledgments.
  */
 static bool awaits_end_of_script(const struct protocol *p)
 {

@@ -5,6 +5,10 @@
  *
  * Each replication ID of the upstream gets an epoch without a primary, before any server attaches.
  * Rule 3 thus ranks its data above the cluster's previous data, on absent nodes too.
+ *
+ * Each node sets the replaced files aside by itself. Unlike a backup by `redis-ha follow`, that
+ * covers a node that was off, and a parameter that was set by hand. A standby writes no watermark,
+ * so after a crash its AOF has no position. Trusting it anyway loses writes if it is damaged.
  */
 #include "lib/ha/protocol/core/core.h"
 

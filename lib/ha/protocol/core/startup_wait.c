@@ -3,6 +3,12 @@
  * After an outage of all servers, rule 3 waits for each one that may have the newest data. With the
  * parameter startup_wait, a majority of the servers of an asynchronous cluster gives up after that
  * time. It must then know which replicas had been disconnected, so every node records that.
+ *
+ * The primary's offset dates those records, and the latest one counts. If most daemons are stopped,
+ * a majority might include none that knows, so the primary then also writes its record to the CIB.
+ *
+ * Each daemon counts the time for itself, from its own start. Only the ranking changes, so leases,
+ * fencing, missing files and max_lag apply as always. The promotion is recorded as unproven.
  */
 #include "lib/ha/protocol/core/core.h"
 

@@ -3,6 +3,11 @@
  * Makes the local node an acceptor of the promotion quorum (quorum.h), and decides what its gate
  * may serve. A node votes in synchronous epochs whatever its own parameter says, because a change
  * of the mode does not reach all nodes at once.
+ *
+ * The gate queries only servers that their own daemon has reported, so a foreign replica neither
+ * counts nor receives the password. Every durable epoch has watermarks, so a timeline needs no flag
+ * for them. The epoch file names the last epoch without any, and only a later watermark gives a
+ * position.
  */
 #include "lib/ha/protocol/core/core.h"
 
@@ -136,7 +141,8 @@ bool protocol_has_vote(const struct protocol *p, const struct protocol_member *m
  * Returns true if a node without a vote in its epoch file has learned every epoch and promise that
  * it may have had a part in. It cannot distinguish a new cluster from the loss of that file. An
  * epoch that was claimed after this daemon's start has settled them all, if only as a possible
- * loss.
+ * loss. A claim that was already there does not count, because its node may have been frozen while
+ * later epochs passed.
  */
 static bool has_heard_enough(const struct protocol *p)
 {
@@ -166,7 +172,8 @@ static void promise(struct protocol *p)
 
 /*
  * Returns true if the local server is to count in the newest epoch. One that is not intact could
- * not close that epoch again, so it keeps its earlier vote until it has replicated.
+ * not close that epoch again, so it keeps its earlier vote until it has replicated. It may
+ * replicate without counting, and so has a usable vote during its full sync.
  */
 static bool should_open(const struct protocol *p)
 {

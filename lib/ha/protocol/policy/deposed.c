@@ -3,6 +3,9 @@
  * Demotes a primary as soon as it learns of a later epoch, typically when its node returns from a
  * partition or a freeze. It is paused already, but would serve stale reads and block writers until
  * Pacemaker's demote action, which can take a minute after a partition.
+ *
+ * It steps down even if its successor has failed meanwhile. It may then win the election, but needs
+ * a promotion like any replica, which waits for the end of maintenance mode.
  */
 #include "lib/ha/protocol/policy/policy.h"
 

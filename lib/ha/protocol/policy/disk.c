@@ -3,6 +3,9 @@
  * Tells a disk that has stalled on one node from a stall that the nodes share, in which a failover
  * could only do harm. An idle replica looks healthy on a stalled disk. So while any node waits for
  * its disk, the others keep testing theirs with a synced write.
+ *
+ * A shared stall still moves the role if it begins on the primary 0.5 s earlier. Waiting longer for
+ * the others to stall would keep a primary with a hung disk for more than 2 s.
  */
 #include "lib/ha/protocol/policy/policy.h"
 

@@ -11,6 +11,11 @@
  *
  * If Pacemaker promotes a different server after all, the early primary hands over to it. Pacemaker
  * considers the early primary a replica and would never demote it.
+ *
+ * Only a node whose clock or daemon stands still can outlast its lease. It can get a write
+ * confirmed only by replicas that were outside the ring too, which are fewer than half. A node that
+ * returns while its fencing is pending is ineligible once the fencer knows of that; a promotion in
+ * the seconds before causes a second failover.
  */
 #include "lib/ha/protocol/policy/policy.h"
 
@@ -216,7 +221,8 @@ static bool is_stuck(const struct protocol *p)
 
 /*
  * Rule 5: returns true if the local primary is hung and must be killed, as a demotion would do.
- * Otherwise it would execute queued writes when it resumed, alongside the new primary.
+ * Otherwise it would execute queued writes when it resumed, alongside the new primary. A daemon
+ * that resumes from a freeze may thus kill a server that responds again.
  */
 static bool must_kill_hung_primary(const struct protocol *p)
 {

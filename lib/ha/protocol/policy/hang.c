@@ -6,6 +6,10 @@
  *
  * A hung primary is killed at once, and a hung replica after a minute, unless its memory may be the
  * last copy of a confirmed write, or it waits for a disk like the other servers.
+ *
+ * Allowing for slow commands keeps one of them from taking down the primary and then its successor.
+ * The minute spares a replica a load, and often a full sync. A server that refuses our connection,
+ * or whose reply was lost with it, is not hung, or the newest copy of the data could be killed.
  */
 #include "lib/ha/protocol/policy/policy.h"
 
@@ -301,8 +305,10 @@ static uint32_t find_vanished(const struct protocol *p)
 
 /*
  * Rule 2: stops waiting for the report of a server that is not running. It has been stopped while
- * its daemon was down, or its node has rebooted unnoticed and starts no server. While others
- * are live, it may just be behind a firewall, so its port must be known to be closed.
+ * its daemon was down, or its node has rebooted unnoticed and starts no server. While others are
+ * live, it may just be behind a firewall, so its port must be known to be closed. A node that has
+ * left the ring is not probed again, so only fencing and min-replicas-to-write stop a primary that
+ * outlives its daemon and corosync.
  */
 void protocol_on_port(struct protocol *p, uint32_t node, enum protocol_port port)
 {

@@ -6,6 +6,9 @@
  * more. It gives up those that no replica has, as a partitioned primary would.
  * Pacemaker demotes it, and the election passes it over (rule 3). The server keeps its data until
  * it replicates again, so it is still there if no other can be promoted.
+ *
+ * Killing it would need no exception to rule 3, but would destroy the same writes before a
+ * successor is certain, and would fail if the server has saved them.
  */
 #include "lib/ha/protocol/policy/policy.h"
 
@@ -20,7 +23,8 @@ constexpr int UNREPLICATED_MS = 10000;
 
 /*
  * Records when a client last wrote, and when a replica last made progress or had everything. For a
- * daemon that has just started, a link that is still up has to pass for progress.
+ * daemon that has just started, a link that is still up has to pass for progress. That can extend
+ * the time in which the primary may be isolated by up to repl-timeout.
  */
 static void track_replication(struct protocol *p)
 {

@@ -2,6 +2,9 @@
 /*
  * The mode, the servers and durability are part of an epoch. When one of them changes, the primary
  * ends its epoch, wins the election and continues in a new one. Durability ends only with the mode.
+ *
+ * The primary keeps its replication ID, because sealing and promoting it would show Pacemaker's
+ * monitor a replica. That is safe since its gate must first report that it has ended the old epoch.
  */
 #include "lib/ha/protocol/policy/policy.h"
 

@@ -3,6 +3,9 @@
  * A replica that has rejected a write from its primary has an incomplete dataset, although its
  * offset is as high as any. It stays out of the election while another server has a better one. If
  * none has, it competes as usual, since the alternative is an outage that brings no write back.
+ *
+ * The gate does not look for rejected writes, which would double the size of each query. A replica
+ * can therefore confirm writes for one more poll. Its vote covers those, and it cannot be proven.
  */
 #include "lib/ha/protocol/policy/policy.h"
 

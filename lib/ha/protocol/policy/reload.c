@@ -4,6 +4,9 @@
  * without a running AOF. The files still have all that the node has confirmed, so an election that
  * is blocked gets them back by a restart of that server. SHUTDOWN could save the empty dataset.
  * The same goes for a server that has not loaded its files, because it expected a full sync.
+ *
+ * Only the running daemon remembers such a failure. After its restart, an unproven promotion may
+ * overlook the server's RDB file.
  */
 #include "lib/ha/protocol/policy/policy.h"
 

@@ -3,6 +3,17 @@
  * Decides when a primary resigns, which it does if it cannot serve and corosync cannot be relied on
  * to replace it. Its heartbeats then ask the others to treat it as silent. Its lease expires, its
  * node gives up the virtual IP, and the replicas enter an interim ring, all by the usual rules.
+ *
+ * The election does not wait for a primary that has resigned, but the promotion quorum still has to
+ * prove the successor. An automatic switchover is no alternative, because it needs changes to the
+ * CIB, whose messages are large. These limits remain:
+ *
+ * - A primary without progress also resigns in maintenance mode, or if all others are banned.
+ *   Nobody is promoted, so writes pause for 10 s in every 70 s.
+ * - If large requests vanish but large heartbeats arrive, the role stays.
+ * - While large packets vanish, Corosync may later exclude a healthy node, including the
+ *   successor's. The virtual IP can then move to the faulty one, if large heartbeats still reach it
+ *   or its daemon has restarted.
  */
 #include "lib/ha/protocol/policy/policy.h"
 

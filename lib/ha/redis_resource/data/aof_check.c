@@ -2,7 +2,8 @@
 /*
  * Only the sizes and the end of the last file are examined, because that is what a power failure
  * affects, and a start must not take longer with more data. Redis finds any other damage when it
- * loads the files.
+ * loads the files. A short tail goes unnoticed between the end of a rewrite and the next watermark,
+ * 0.2 s later.
  */
 #include "lib/ha/redis_resource/data/aof_check.h"
 

@@ -41,7 +41,8 @@ struct watermark aof_check_current_watermark(const char *state_dir,
  * Returns true if the AOF has the extent of `mark`. Otherwise its files are set aside, and whatever
  * can be loaded of them stays. `was_damaged` says that an earlier start has not loaded that extent,
  * so that a rewrite since then does not have it either. With `has_final_rdb`, the RDB file has all
- * data, so nothing stays of a damaged AOF. That file is never moved.
+ * data, so nothing stays of a damaged AOF. That file is never moved. Starting the server empty
+ * instead would leave force-promote nothing to choose if most disks are damaged.
  */
 bool aof_check(const struct redis_server *server, const struct strlist *settings,
                const struct watermark *mark, bool was_damaged, bool has_final_rdb);

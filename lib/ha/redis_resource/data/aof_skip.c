@@ -3,6 +3,10 @@
  * Only the manifest is replaced, by one that lists two empty files. Redis leaves files alone that
  * it does not list. The empty ones have the numbers of the hidden ones, so they satisfy no
  * watermark, and the next rewrite continues with higher numbers.
+ *
+ * No redis-watch runs yet after a boot, so that start always loads the files. With
+ * `repl-diskless-load on-empty-db`, the server loads the primary's data while that is being sent.
+ * If the primary's node is lost meanwhile, the election waits for repl-timeout.
  */
 #include "lib/ha/redis_resource/data/aof_skip.h"
 

@@ -408,7 +408,9 @@ static enum ocf_exit check_data_is_present(const struct redis_server *server,
 
 /*
  * Returns true if nothing may replace an AOF until its load is known to be complete. That takes
- * CONFIG SET, which only a promotable clone has to allow.
+ * CONFIG SET, which only a promotable clone has to allow. A clone with load errors keeps running,
+ * because a primary can refill it. A plain resource serves clients until the start or the next
+ * monitor has seen the errors.
  */
 static bool protects_files(const struct redis_server *server)
 {

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * See "Backup and restore" in docs/dev/architecture.md for when files are set aside.
+ * `redis-ha restore` makes its request if there is no primary to back up, or its write pause had a
+ * gap. The files may then be the only copy, or the reason why Redis does not start, and that
+ * command cannot access the disks of other nodes. A start proceeds if its query of the CIB fails,
+ * so each node confirms the request.
  */
 #include "lib/ha/redis_resource/data/set_aside.h"
 
