@@ -16,7 +16,7 @@ from statistics import median
 
 import pytest
 
-from cluster.helpers.acl_guide import ACL_LINES, AUTH, DOCUMENT
+from cluster.helpers.acl_guide import ACL_LINES, AUTH, DOCUMENT, user_line
 from cluster.helpers.labs import new_lab
 from cluster.helpers.ledger import Ledger
 from cluster.helpers.setup_cluster import CONF, TOKEN
@@ -53,7 +53,8 @@ class AclCluster(DiskCluster):
         lines = "\n".join(
             [
                 ACL_LINES,
-                *re.findall("`(user (?:app|default) .*?)`", DOCUMENT),
+                user_line("app"),
+                re.search("`(user default off .*?)`", DOCUMENT)[1],
                 "user test on #HASH ~* +@all",
                 f"maxmemory {MAXMEMORY}",
                 "maxmemory-policy noeviction\n",

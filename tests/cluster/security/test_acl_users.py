@@ -11,7 +11,7 @@ from hashlib import sha256
 
 import pytest
 
-from cluster.helpers.acl_guide import ACL_LINES, AUTH, DOCUMENT, HAPROXY_EDIT
+from cluster.helpers.acl_guide import ACL_LINES, AUTH, DOCUMENT, HAPROXY_EDIT, user_line
 from cluster.helpers.backup_kit import assert_round_trip
 from cluster.helpers.example import WATCH_LOG, login_checks_config
 from documents import commands
@@ -97,7 +97,8 @@ def test_only_root_can_reconfigure_sentinel(acl_cluster):
 
 
 def test_application_user_can_write_and_publish_but_not_flush_or_spoof_sentinel(acl_cluster):
-    rules = re.search(r"`user (app on [^`]*)`", DOCUMENT)[1].replace("HASH", 64 * "a").split()
+    some_channels, all_channels = re.search(r"write\s+`(&\S+)`\s+for\s+`(&\S+)`", DOCUMENT).groups()
+    rules = user_line("app").replace(all_channels, some_channels).replace("HASH", 64 * "a").split()[1:]
     on_all_servers(acl_cluster, "ACL", "SETUSER", *rules)
     assert acl_cluster.via_vip_retrying("ACL", "DRYRUN", "app", "SET", "any:key", "1") == "OK"
     assert acl_cluster.via_vip_retrying("ACL", "DRYRUN", "app", "PUBLISH", "news", "1") == "OK"
