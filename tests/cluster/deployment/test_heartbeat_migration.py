@@ -4,6 +4,7 @@
 Clients write to the virtual IP throughout, and the same Redis processes run from step 2 to step 9.
 """
 
+import re
 import time
 from contextlib import contextmanager
 
@@ -16,7 +17,7 @@ from documents import TOP, commands, inline_command
 from observer import Observer
 
 GUIDE = "docs/migration.md"
-GUIDE_TITLE = (TOP / GUIDE).read_text().splitlines()[0].removeprefix("# ").replace("`", "")
+(GUIDE_TITLE,) = re.findall(r"^## (Migrate from ocf:.*)$", (TOP / GUIDE).read_text(), re.M)
 PASSWORD = "existing-password"
 ENV = {"REDISCLI_AUTH": PASSWORD}
 CREATE_VIP = "pcs resource create floating-ip ocf:heartbeat:IPaddr2 ip={address} cidr_netmask=24\n"

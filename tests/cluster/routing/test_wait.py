@@ -17,7 +17,8 @@ pytestmark = pytest.mark.profiles("standard")
 
 def start_recipe(cluster, key):
     """Runs the documented recipe on the client's machine. It exits with 0 once the write is confirmed."""
-    [recipe] = re.findall(r"^```python\n(.*?)^```$", (TOP / "docs/clients.md").read_text(), re.M | re.S)
+    section = (TOP / "docs/clients.md").read_text().split("\n## Confirm writes with WAIT\n")[1].split("\n## ")[0]
+    [recipe] = re.findall(r"^```python\n(.*?)^```$", section, re.M | re.S)
     client = f"redis.Redis({cluster.example.vip!r}, {cluster.writes_port}, password=input(), socket_timeout=5)"
     program = f"{recipe}\nset_confirmed({client}, {key!r}, 'confirmed', timeout=120)"
     with cluster.example.password_file.open() as password:
