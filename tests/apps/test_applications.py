@@ -9,7 +9,7 @@ from apps.applications import APPLICATIONS, SENTINEL, VIRTUAL_IP, applications_w
 from apps.campaign import PLANNED, Campaign, missed_address_targets, table, total
 from apps.systems import endpoint_of
 
-# These give up when a connection is closed, also under plain Sentinel (see docs/dev/bench.md).
+# These give up when a connection is closed, also under plain Sentinel (see README.md).
 # redis-py's listen() always does. RQ does if it is in the middle of a command, and may drop its job.
 SUBSCRIBER, RQ = "redis-py subscriber", "RQ"
 # A traceback with this frame means that Celery dropped a task that it had received (see docs/clients.md).

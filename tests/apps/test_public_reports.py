@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Problems that users of these frameworks have reported after a failover of Redis.
 
-docs/dev/bench.md links to each report. A test asserts that the problem does not occur. If the
-cluster cannot prevent it, the test asserts what does hold, and reports the rest as a figure.
+A test asserts that the problem does not occur. If the cluster cannot prevent it, the test asserts what
+does hold, and reports the rest as a figure. Several reports concern older versions, so a test may pass
+because of the library rather than the cluster.
 """
 
 import re
@@ -71,7 +72,10 @@ def kombu_exits(celery):
 
 
 def test_ioredis_is_not_left_with_readonly_errors(system, start):
-    """Report 1: the client stayed connected to the demoted server."""
+    """The client stayed connected to the demoted server.
+
+    https://github.com/redis/ioredis/issues/144
+    """
     counter = wait_for_work(start(node_program("counter")))
     system.planned_switchover()
     wait_for_work(counter)
@@ -80,7 +84,11 @@ def test_ioredis_is_not_left_with_readonly_errors(system, start):
 
 @pytest.mark.parametrize("event", ["planned_switchover", "crash"])
 def test_sidekiq_jobs_that_fail_during_the_outage_are_retried(system, start, event):
-    """Report 2: jobs that ended during a failover disappeared."""
+    """Jobs that ended during a failover disappeared.
+
+    https://github.com/sidekiq/sidekiq/issues/2999
+    The report is about Sidekiq Enterprise.
+    """
     program = PROGRAMS / "reports_sidekiq.rb"
     sidekiq = start(
         Application("outage", "sidekiq", {"worker": ["sidekiq", "-r", program], "producer": ["ruby", program]})
@@ -98,7 +106,10 @@ def test_sidekiq_jobs_that_fail_during_the_outage_are_retried(system, start, eve
 
 
 def test_sidekiq_never_reaches_a_server_that_is_loading(system, start):
-    """Report 3: clients received LOADING after a failover."""
+    """Clients received LOADING after a failover.
+
+    https://github.com/getlago/lago-api/pull/5669
+    """
     cluster, old = system.cluster, system.primary()
     node, conf = cluster.node(old), cluster.node(old).read(CONF)
     cluster.via_vip("EVAL", "for i = 1, 5000 do redis.call('SET', 'key' .. i, i) end", "0")
@@ -117,7 +128,12 @@ def test_sidekiq_never_reaches_a_server_that_is_loading(system, start):
 
 
 def test_celery_keeps_consuming_after_switchovers_in_quick_succession(system, start):
-    """Report 4: the worker reconnected, but took no more tasks."""
+    """The worker reconnected, but took no more tasks.
+
+    https://github.com/celery/celery/issues/8082
+    The report calls it intermittent, and Kombu 5.6.2 still has a possible cause:
+    https://github.com/celery/kombu/pull/2492
+    """
     celery = wait_for_work(start(BY_NAME["Celery"]))
     for _ in range(6):
         system.lab.wait(lambda: system.lab.node("n1").run(["redis-ha", "switchover"]), 60, "a switchover")
@@ -140,7 +156,10 @@ def test_only_old_kombu_exits_after_a_switchover_before_its_first_poll(system, s
 
 
 def test_celery_result_arrives_after_a_switchover(system, start):
-    """Report 5: get() never returned, although the task had finished."""
+    """get() never returned, although the task had finished.
+
+    https://github.com/celery/celery/issues/4857
+    """
     celery = start(celery_program("result"))
     until(lambda: celery.values("started"), "the task is running")
     system.planned_switchover()
@@ -150,7 +169,10 @@ def test_celery_result_arrives_after_a_switchover(system, start):
 
 
 def test_celery_runs_reserved_countdown_tasks_after_a_switchover(system, start, report_figure):
-    """Report 6: tasks that a worker had reserved for later never ran."""
+    """Tasks that a worker had reserved for later never ran.
+
+    https://github.com/celery/celery/issues/1307
+    """
     celery = start(celery_program("countdown"))
     until(lambda: system.cluster.via_vip("HLEN", "unacked") == "10", "the worker has reserved ten tasks")
     system.planned_switchover()
@@ -159,7 +181,11 @@ def test_celery_runs_reserved_countdown_tasks_after_a_switchover(system, start, 
 
 
 def test_rq_keeps_working_even_if_its_command_channel_is_lost(system, start, report_figure):
-    """Report 7: after a reconnect, the worker ignored commands such as shutdown."""
+    """After a reconnect, the worker ignored commands such as shutdown.
+
+    https://github.com/rq/rq/issues/1836
+    It still occurs with RQ 1.13. The fix is https://github.com/rq/rq/pull/2132
+    """
 
     def channels():
         return len(system.cluster.via_vip_retrying("PUBSUB", "CHANNELS", "rq:pubsub:*").split())
@@ -172,7 +198,10 @@ def test_rq_keeps_working_even_if_its_command_channel_is_lost(system, start, rep
 
 
 def test_bullmq_repeats_a_job_across_idle_periods_and_a_switchover(system, start):
-    """Report 8: a repeatable job was not picked up after the proxy had closed the connection."""
+    """A repeatable job was not picked up after the proxy had closed the connection.
+
+    https://github.com/taskforcesh/bullmq/issues/2151
+    """
     bullmq = start(node_program("repeat"))
     until(lambda: bullmq.values("done"), "the job has run")
     system.planned_switchover()
@@ -181,7 +210,10 @@ def test_bullmq_repeats_a_job_across_idle_periods_and_a_switchover(system, start
 
 
 def test_bullmq_works_on_a_primary_without_its_scripts(system, start):
-    """Report 9: commands that use Lua scripts failed after a failover."""
+    """Commands that use Lua scripts failed after a failover.
+
+    https://github.com/taskforcesh/bullmq/issues/1253
+    """
     bullmq = wait_for_work(start(BY_NAME["BullMQ"]))
     for name in system.cluster.replicas():
         system.cluster.redis(name, "SCRIPT", "FLUSH")
@@ -191,7 +223,10 @@ def test_bullmq_works_on_a_primary_without_its_scripts(system, start):
 
 
 def test_ioredis_leaves_a_frozen_primary(system, start):
-    """Report 10: the client kept waiting for a primary that had stopped responding."""
+    """The client kept waiting for a primary that had stopped responding.
+
+    https://github.com/redis/ioredis/issues/1314
+    """
     counters = [wait_for_work(start(node_program("counter"), heading)) for heading in (VIRTUAL_IP, SENTINEL)]
     old = system.primary()
     system.hang(old)
@@ -201,7 +236,11 @@ def test_ioredis_leaves_a_frozen_primary(system, start):
 
 
 def test_php_does_not_wait_forever_for_a_session_lock(system, start):
-    """Report 11: a request that waited for the lock looped on its broken connection."""
+    """A request that waited for the lock looped on its broken connection.
+
+    https://github.com/phpredis/phpredis/issues/1412
+    The waiting request now logs a notice, and continues without the lock.
+    """
     argv = ["php", PROGRAMS / "reports_sessions.php"]
     php = start(Application("locking", "php-sessions", {"first": argv, "second": argv}))
     until(
@@ -214,7 +253,11 @@ def test_php_does_not_wait_forever_for_a_session_lock(system, start):
 
 
 def test_lock_survives_a_switchover_but_not_a_crash_before_it_is_replicated(system):
-    """Report 12: a lock can be granted twice. This is a limit of asynchronous replication."""
+    """A lock can be granted twice. This is a limit of asynchronous replication.
+
+    https://github.com/mike-marcacci/node-redlock/issues/16
+    The report is a question, not an incident.
+    """
     cluster = system.cluster
     assert cluster.via_vip("SET", "replicated", "first", "NX", "PX", "600000") == "OK"
     system.planned_switchover()
@@ -231,7 +274,10 @@ def test_lock_survives_a_switchover_but_not_a_crash_before_it_is_replicated(syst
 
 
 def test_ioredis_resends_blpop_in_the_right_database(system, start):
-    """Report 13: a command was resent before SELECT."""
+    """A command was resent before SELECT.
+
+    https://github.com/redis/ioredis/issues/42
+    """
     client = start(node_program("blpop"))
     until(
         lambda: "db=1" in system.cluster.via_vip("CLIENT", "LIST")
@@ -245,7 +291,10 @@ def test_ioredis_resends_blpop_in_the_right_database(system, start):
 
 
 def test_ioredis_subscriber_resumes_but_may_miss_messages(system, start, report_figure):
-    """Report 14: the publisher reconnected before the subscriber."""
+    """The publisher reconnected before the subscriber.
+
+    https://github.com/redis/ioredis/issues/933
+    """
     pubsub = wait_for_work(start(BY_NAME["ioredis subscriber"]))
     since = time.time()
     for _ in range(5):

@@ -1,5 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Records one run from the clients' point of view: write downtime, errors and lost writes."""
+"""Records one run from the clients' point of view: write downtime, errors and lost writes.
+
+A run begins with a healthy system and five seconds of writes. It ends when all running servers are healthy
+again, or after a minute.
+"""
 
 import os
 import time

@@ -218,7 +218,13 @@ VRRP_TAKEOVER = 0.5  # Seconds, as with our own keepalived
 
 
 class StandaloneTuned(Standalone):
-    """Every setting is the best that we know for these faults. docs/dev/bench.md gives the reasons."""
+    """Every setting is the best that we know for these faults. docs/dev/bench.md gives the reasons.
+
+    With min-replicas-to-write, a new primary accepts writes only once Sentinel has confirmed the promotion, which
+    takes about a second, and has reconfigured a replica. With the default failover-timeout of three minutes, an
+    election without a winner would cost six. The virtual IP moves at once from a lost node, and a firewall reload
+    on an idle node cannot harm it. Established connections keep working during the fault `firewall`.
+    """
 
     name, title = "standalone-tuned", "Sentinel and HAProxy"
     extra_conf = "\nmin-replicas-to-write 1\nmin-replicas-max-lag 1\n"

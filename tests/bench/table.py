@@ -1,5 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Formats the results as Markdown, with a table per fault and a row per condition and system."""
+"""Formats the results as Markdown, with a table per fault and a row per condition and system.
+
+`outage` is the write downtime, and `>=` means that writes did not resume within two minutes. `confirmed again` is
+the outage of the client with WAIT 1, and `oldest read` the age of the oldest reply from the read port.
+"""
 
 from itertools import product
 from math import inf

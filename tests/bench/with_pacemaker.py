@@ -202,7 +202,12 @@ listen primary-in-sight
 
 
 class HeartbeatTuned(HeartbeatMoving):
-    """It detects a hang and a lost node as soon as the `fast` profile. docs/dev/bench.md gives the reasons."""
+    """It detects a hang and a lost node as soon as the `fast` profile. docs/dev/bench.md gives the reasons.
+
+    A lab node boots in a second, unlike a real machine, and this agent could then promote it with only its last
+    RDB file. A fenced node therefore stays off under every system. For the same reason, migration-threshold=1
+    keeps a crashed primary from restarting in place.
+    """
 
     name, title = "heartbeat-tuned", "ocf:heartbeat:redis and HAProxy"
     token = 0.45  # Corosync declares a node lost after 2.2 times this.
