@@ -7,6 +7,7 @@ RHA_OTHER_SERVERS may name further executables, separated by colons.
 import re
 from contextlib import closing, suppress
 
+import ocf
 import pytest
 
 from documents import TOP
@@ -106,6 +107,5 @@ def test_no_permitted_command_administers_the_server(server):
 
 
 def test_the_advice_to_widen_the_default_user_keeps_its_restrictions():
-    assert f"`~* &* +@all {' '.join(RESTRICTIONS)}`" in " ".join(
-        (TOP / "docs/reference/findings.md").read_text().split()
-    )
+    reference = (ocf.INSTALLED / "usr/share/doc/redis-ha-agents/docs/reference/findings.md").read_text()
+    assert f"`~* &* +@all {' '.join(RESTRICTIONS)}`" in " ".join(reference.split())

@@ -21,6 +21,7 @@ GENERATED = {
     "build-aux",
     "deb",
     "man",
+    "reference",
     "site",
     "__pycache__",
     ".pytest_cache",

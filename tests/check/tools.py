@@ -224,19 +224,6 @@ def bench():
     )
 
 
-def mkdocs():
-    """Builds the documentation site. In strict mode, a broken link or navigation entry is an error."""
-    need("mkdocs", "mkdocs mkdocs-material")
-    with tempfile.TemporaryDirectory(prefix="redis-ha-check-") as site:
-        return findings(
-            *output(
-                "mkdocs", "build", "--strict", "--site-dir", site, env={**os.environ, "PYTHONDONTWRITEBYTECODE": "1"}
-            ),
-            "WARNING",
-            "ERROR",
-        )
-
-
 def mutations():
     """Requires each mutation of the protocol to apply and to compile. Running them all takes too long for CI."""
     script, found = runpy.run_path(str(source.TOP / "tests/sim/rules")), []
@@ -266,7 +253,6 @@ CHECKS = {
         pyflakes,
         mypy,
         bench,
-        mkdocs,
         mutations,
     )
 }

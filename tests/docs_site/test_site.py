@@ -1,11 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Builds the documentation site and tests it in headless Chromium."""
+"""Tests the documentation site in headless Chromium."""
 
 import functools
-import os
-import re
 import shutil
-import subprocess
 import threading
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import urlsplit
@@ -15,8 +12,6 @@ from selenium import webdriver
 from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
 from selenium.webdriver.support.wait import WebDriverWait
-
-from documents import TOP
 
 DEADLINE_S = 120
 
@@ -37,19 +32,6 @@ FIRST_RESULTS = {
     "FLUSHALL": "how-to/backup.html",
     "troubleshooting": "troubleshooting.html",
 }
-
-
-@pytest.fixture(scope="module")
-def site(tmp_path_factory):
-    directory = tmp_path_factory.mktemp("site")
-    subprocess.run(
-        ["mkdocs", "build", "--strict", "--site-dir", directory],
-        cwd=TOP,
-        check=True,
-        env={**os.environ, "PYTHONDONTWRITEBYTECODE": "1"},
-        timeout=DEADLINE_S,
-    )
-    return directory
 
 
 @pytest.fixture(scope="module")
@@ -96,15 +78,3 @@ def test_diagrams_load_and_nothing_comes_from_the_network(browser, base_url, pag
     assert widths and all(widths)
     requests = browser.execute_script("return performance.getEntriesByType('resource').map(entry => entry.name)")
     assert [url for url in requests if not url.startswith(base_url)] == []
-
-
-def test_links_to_sections_resolve(site):
-    """MkDocs 1.4 verifies the file of a link, but not its anchor."""
-    pages = {path: path.read_text() for path in site.rglob("*.html") if path.name != "404.html"}
-    broken = []
-    for path, html in pages.items():
-        for file, anchor in re.findall(r'href="([^":#]*)#([^"]+)"', html):
-            target = (path.parent / file).resolve() if file else path
-            if f'id="{anchor}"' not in pages[target]:
-                broken.append(f"{path.relative_to(site)}: {file}#{anchor}")
-    assert broken == []

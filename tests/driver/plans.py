@@ -158,6 +158,7 @@ BUILD_SANITIZED = prepare("build-sanitized", "make", "sanitized")
 BUILD_SANITIZED_TESTS = prepare("build-sanitized", "make", "sanitized", "check", "TESTS=")
 NPM = prepare("npm", "npm")
 SOURCE = script("source", "tests/check/run", "--gate")
+SITE = [prepare("build-site", "make", "plain", "site"), pytest("links", "tests/docs_site/test_links.py")]
 UNIT_SANITIZED = make("unit-sanitized", "sanitized", "check")
 UNPRIVILEGED = [BUILD_TESTS, pytest("unprivileged", "tests/driver/test_make_check.py")]
 DRIVER = pytest("driver", "tests/driver", "--ignore=tests/driver/test_make_check.py")
@@ -191,7 +192,7 @@ def subject(name):
 
 # The parts of `quickstart test --all`
 PARTS = {
-    "source": [script("source", "tests/check/run"), pytest("site", "tests/docs_site")],
+    "source": [script("source", "tests/check/run"), SITE, pytest("site", "tests/docs_site/test_site.py")],
     "unit": [
         UNIT_SANITIZED,
         UNPRIVILEGED,
@@ -313,6 +314,7 @@ def extra():
     helpers = with_sanitized_helpers(pytest("agent-sanitized", *helper_modules(), *GATE))
     return [
         INSTALL,
+        SITE,
         Parallel([cluster, idle(BUILD_SANITIZED_TESTS)]),
         Parallel([[UNIT_SANITIZED, helpers, UNPRIVILEGED], [SOURCE, DRIVER]]),
     ]
