@@ -84,7 +84,7 @@ static int parse_second(struct plan *plan, const struct cli_args *args)
         return cli_refuse("--second: expected a name and an unused port, such as cache:6390.");
     plan->second = text_format("%.*s", (int)length, value);
     plan->second_port = (int)port;
-    return CLI_DONE;
+    return setup_validate_second_name(plan->second);
 }
 
 static int mark_node(const struct nodes *nodes, const char *option, const char *name, bool *marks)

@@ -49,6 +49,15 @@ static bool is_generated(const char *path, const struct privileges *user)
            str_starts(text, text_format("# Install this file on every node as %s,", path));
 }
 
+int setup_validate_second_name(const char *name)
+{
+    if (fnmatch(RESERVED_NAMES, name, FNM_EXTMATCH) == 0)
+        return cli_refuse("--second: the name %s is that of the configuration or log of the first "
+                          "Redis or of Sentinel; expected another name.",
+                          name);
+    return CLI_DONE;
+}
+
 int setup_validate_second(const struct plan *plan)
 {
     const char *server = plan_server_name(plan), *name = plan->second, *data, *config;
@@ -62,10 +71,6 @@ int setup_validate_second(const struct plan *plan)
         return cli_refuse("--second: the name %s would give %s, which holds the state of the "
                           "cluster, to the user %s; expected another name.",
                           name, data, server);
-    if (fnmatch(RESERVED_NAMES, name, FNM_EXTMATCH) == 0)
-        return cli_refuse("--second: the name %s is that of the configuration or log of the first "
-                          "Redis or of Sentinel; expected another name.",
-                          name);
     if (plan->has.redis)
         return CLI_DONE;
     user = privileges_of_user(server);

@@ -7,6 +7,9 @@
 
 #include "agents/cli/verbs/setup/plan.h"
 
+/* Returns CLI_DONE, or prints that no cluster can have a second Redis of that name. */
+int setup_validate_second_name(const char *name);
+
 /*
  * Returns CLI_DONE unless the plan adds a second Redis whose files would be those of something
  * else, and otherwise prints the reason. plan->product must be set.
