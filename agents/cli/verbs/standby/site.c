@@ -253,9 +253,15 @@ struct write_pause *site_pause(struct site *site, const struct redis_endpoint *p
             return nullptr;
     puts("Pausing writes.");
     pause = write_pause_open(primary, is_upstream(site, primary));
-    if (!pause)
+    if (!pause) {
         *problem = "CLIENT PAUSE WRITE has failed; it needs Redis 6.2 and that permission";
-    else if (!catches_up(site, primary, has_caught_up, PAUSE_MS) || !write_pause_is_intact(pause))
-        (void)write_pause_close(&pause);
-    return pause;
+        return nullptr;
+    }
+    if (catches_up(site, primary, has_caught_up, PAUSE_MS)) {
+        if (write_pause_is_intact(pause))
+            return pause;
+        *problem = "writes did not stay paused";
+    }
+    (void)write_pause_close(&pause);
+    return nullptr;
 }
