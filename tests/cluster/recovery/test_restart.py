@@ -15,7 +15,7 @@ from cluster.helpers.status_screen import unwrapped, wait_for_screen
 from cluster.helpers.users import ADMIN
 from documents import commands
 from observer.resp import fields
-from valkey import named
+from valkey import CHOSEN, CONDA_SERVERS, named
 
 KEYS = 2000
 CONF = "/etc/redis/redis.conf"
@@ -224,7 +224,10 @@ def test_servers_started_by_systemd_do_not_overwrite_newer_data(cluster, conf):
     the data of that moment, and would save them over later writes."""
     conf("port 6400")
     for node in cluster.lab.nodes:
+        if CHOSEN in CONDA_SERVERS:  # These are built without libsystemd, and cannot report that they are ready.
+            node.write("/etc/systemd/system/redis-server.service.d/type.conf", "[Service]\nType=exec\n")
         node.run("systemctl unmask redis-server && systemctl start redis-server")
+        cluster.wait(lambda: query(cluster, node.name, "PING", port=6400) == "PONG\n", 60, "the unit's server responds")
     cluster.via_vip_retrying("SET", "written", "later")
     cluster.wait_replicated()
     restart(cluster)
