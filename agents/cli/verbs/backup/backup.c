@@ -2,6 +2,10 @@
 /*
  * redis-ha backup DIR: downloads the dataset as a replica would, so no server stops. The file gets
  * its name only after it has been verified and synced. Old backups are deleted last.
+ *
+ * Every server runs the timer. Electing one node would need a mechanism that can fail, and would
+ * leave the only copies there. A backup belongs to root even in another user's directory, because
+ * that user must not get the data.
  */
 #include "agents/cli/verbs/safeguards/maintenance_lock.h"
 

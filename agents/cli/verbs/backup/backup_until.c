@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * An AOF reaches back to its last rewrite, and has the times at which this node's server executed
- * the writes.
+ * the writes. A gap in those timestamps cannot be seen in the file.
  */
 #include "agents/cli/verbs/backup/backup_until.h"
 

@@ -8,7 +8,18 @@
  *   4. Start the replicas, and confirm that they have the dataset.
  *
  * A failure in step 1 or 2 changes nothing. After a failure in step 3 or 4, the same two steps are
- * repeated with the backup from step 2. See "Backup and restore" in docs/dev/architecture.md.
+ * repeated with the backup from step 2.
+ *
+ * - Without the pause, the writes between the snapshot and the stop would be in no file.
+ * - A rollback is a restore, so only one code path starts the cluster from a file, and it does not
+ *   depend on what the other nodes saved.
+ * - No other node can be promoted until it has the dataset. If the restored server crashes, no
+ *   replica accepts writes that the rollback would discard.
+ * - Without a complete backup, the agents set their files aside, since this command cannot access
+ *   other nodes' disks. It asks them only after the promotion, and names the nodes that do not
+ *   confirm, because a start proceeds if its query of the CIB fails.
+ * - A disabled resource is enabled only during the restore, or it would serve the data that are
+ *   about to be replaced. Bans and standby are never overridden.
  */
 #include "agents/cli/verbs/backup/restore.h"
 
