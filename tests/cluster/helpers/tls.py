@@ -35,7 +35,7 @@ class TlsCluster(Cluster):
         """Runs the commands under a heading of the guide on each of the nodes."""
         lines = "\n".join(["set -eu", *commands(GUIDE, title)[which]]).replace("192.0.2.10", self.example.vip)
         for name in names:
-            self.node(name).run(lines, timeout=300, env={"REDISCLI_AUTH": self.example.password})
+            self.node(name).run(lines.replace("tls-port 16379", f"tls-port {self.redis_port}"), timeout=300, env={"REDISCLI_AUTH": self.example.password})
 
     def share_certificates(self):
         """Copies the certificates from n1 to the other nodes and to the client."""
