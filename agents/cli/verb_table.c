@@ -93,8 +93,8 @@ const struct verb verb_table[] = {
         .description =
             "Lists the last eight promotions, newest first, with the previous and the new "
             "primary, the write downtime, the amount of lost writes and the cause.\n"
-            "The loss is a lower bound. Replication is asynchronous, so a failed primary may have "
-            "accepted writes that no other node knows about.\n"
+            "The loss is a lower bound. Without synchronous mode, a failed primary may have "
+            "acknowledged writes that no other node knows about.\n"
             "A proxy node does not keep the history, so run this on a server.",
         .options = {{.name = "json", .help = "Print the list as JSON."}, RESOURCE_OPTION},
         .exit_codes = {"The list was printed.",

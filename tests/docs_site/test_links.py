@@ -4,10 +4,12 @@
 import re
 
 import pytest
+from markdown.extensions.toc import slugify
 
 from documents import TOP
 
 PLAIN_LINK = re.compile(r"(?:\bdocs|\{\{documentation\}\}|PLAN_DOCUMENTATION \")/([\w/-]+)\.md(?:#([\w-]+))?")
+QUOTED_HEADING = re.compile(r'"([A-Z][^"]*)" in docs/([\w/-]+)\.md')
 SOURCES = ("agents/**/*.[ch]", "agents/**/*.tmpl", "lib/**/*.[ch]", "lib/**/*.def", "crm-examples/**/*.yml")
 SOURCES += ("crm-examples/**/*.py", "quickstart", "build/plain/man/*", "build/plain/reference/*")
 
@@ -30,12 +32,19 @@ def test_links_to_sections_resolve(site, anchors):
     assert broken == []
 
 
+def links_in(path):
+    """Returns the pages and anchors that a file names, as a path or by a quoted heading."""
+    joined = re.sub(r'(?<!\\)"[ \\]*\n *"', "", path.read_text()).replace('\\"', '"')
+    text = re.sub(r" *\n *(\* |# )?", " ", joined)
+    return PLAIN_LINK.findall(text) + [(page, slugify(heading, "-")) for heading, page in QUOTED_HEADING.findall(text)]
+
+
 def test_links_in_plain_text_resolve(site, anchors):
     links = [
         (path.relative_to(TOP), page, anchor)
         for pattern in SOURCES
         for path in TOP.glob(pattern)
-        for page, anchor in PLAIN_LINK.findall(path.read_text())
+        for page, anchor in links_in(path)
     ]
     assert links
     assert [

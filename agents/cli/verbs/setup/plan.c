@@ -306,7 +306,7 @@ const char *plan_tls_obstacle(const struct plan *plan)
     if (is_for_existing_redis && plan->existing_tls == PLAN_TLS_OFF)
         return "--tls: the existing Redis runs without TLS, and setup does not convert it, because "
                "all servers and clients must change together. See \"Convert a running cluster\" in "
-               "the documentation of TLS";
+               "docs/security.md";
     if (is_for_existing_redis && plan->existing_tls == PLAN_TLS_UNKNOWN)
         return "--tls: redis.conf cannot be read on this node, so it is unknown whether Redis uses "
                "TLS. Run this command on a node that runs Redis";

@@ -43,8 +43,7 @@ static const char *node_obstacle(const struct plan *plan, size_t index)
         return plan->has.proxy[index]
                    ? nullptr
                    : text_format("--proxy: %s is not a proxy node yet, and setup assigns those "
-                                 "only in a new cluster. See \"Add a node\" in the documentation "
-                                 "of proxy nodes",
+                                 "only in a new cluster. See \"Add a node\" in docs/setup.md",
                                  name);
     return nullptr;
 }

@@ -63,7 +63,7 @@ static int validate(const struct plan *plan, const char *option, const struct pl
     if (plan->has.maintenance_mode || local_length < 0 || !is_answering(address->ip))
         return CLI_DONE;
     return cli_refuse("--%s: a machine already answers on %s; expected an unused address. To take "
-                      "it over, see \"Migrate from Sentinel\" in the documentation.",
+                      "it over, see \"Migrate from standalone Sentinel\" in docs/migration.md.",
                       option, address->ip);
 }
 

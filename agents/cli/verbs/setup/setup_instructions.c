@@ -293,7 +293,7 @@ static void print_notes(const struct plan *plan)
     if (plan->profile.fast_failover && plan->has.vip && !plan->has.vrrp)
         fputs(
             "The virtual IP keeps IPaddr2, so if its node is lost, it moves only after Corosync's "
-            "timeout.\nSee \"Change from IPaddr2 to VRRP\" in the documentation.\n",
+            "timeout.\nSee \"Change from IPaddr2 to VRRP\" in docs/setup.md.\n",
             stderr);
     if (plan->wants_fast_failover)
         print_fast_failover_note(plan);

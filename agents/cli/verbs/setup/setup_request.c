@@ -203,7 +203,7 @@ static const char *vrrp_obstacle(const struct plan *plan)
     if (plan->has.vip && !plan->has.vrrp)
         return text_format(
             "%s: the cluster already has the virtual IP %s, which uses IPaddr2. To replace it, "
-            "see \"Change from IPaddr2 to VRRP\" in the documentation.",
+            "see \"Change from IPaddr2 to VRRP\" in docs/setup.md.",
             option, plan->vip_id);
     if (!plan->vip.ip && !plan->has.vrrp)
         return text_format("%s needs a virtual IP, such as --address 192.0.2.10/24.", option);
@@ -259,8 +259,8 @@ static const char *new_ports_obstacle(const struct plan *plan, const char *optio
 {
     if (is_port_in_use(plan_client_port(plan)) && !plan->runs_unused_server)
         return text_format("%s needs port %d for redis-gate, but a server listens there on this "
-                           "node. Stop it, or see \"Migrate from Sentinel\" in the documentation "
-                           "to keep it running.",
+                           "node. Stop it, or see \"Migrate from standalone Sentinel\" in "
+                           "docs/migration.md to keep it running.",
                            option, plan_client_port(plan));
     if (is_port_in_use(plan_server_port(plan)))
         return text_format("%s needs port %d for Redis, which is in use on this node.", option,

@@ -251,7 +251,7 @@ static int validate_address(const struct plan *plan, const struct cluster_status
         return validate_prefix_length(cib, id, "address", &plan->vip);
     if (existing)
         return cli_refuse("--address: the cluster already has the virtual IP %s. To replace it, "
-                          "see \"Change the address\" in the documentation.",
+                          "see \"Change the address\" in docs/setup.md.",
                           existing);
     if (cluster_status_has(cib, RESOURCE_WITH_IP, ip))
         return cli_refuse("--address: another resource uses %s; expected an unused address.", ip);
@@ -534,7 +534,7 @@ int setup_survey_cluster(struct plan *plan)
     if (!plan->has.redis && cluster_status_has(cib, PACEMAKER_HEARTBEAT))
         return cli_refuse(
             "this cluster runs Redis with ocf:heartbeat:redis. To move it to these agents while "
-            "clients keep writing, see \"Migrate from ocf:heartbeat:redis\" in the documentation.");
+            "clients keep writing, see \"Migrate from ocf:heartbeat:redis\" in docs/migration.md.");
     if (!plan->has.redis && plan->second)
         return cli_refuse("--second: the cluster has no Redis resource yet. Omit this option.");
 
