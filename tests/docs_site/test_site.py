@@ -16,20 +16,20 @@ from selenium.webdriver.support.wait import WebDriverWait
 DEADLINE_S = 120
 
 FIRST_RESULTS = {
-    "split-brain": "concepts/split-brain.html",
-    "network partition": "concepts/split-brain.html",
-    "replication lag": "concepts/replication.html",
-    "full sync": "concepts/replication.html",
-    "rolling restart": "how-to/rolling-restart.html",
-    "downtime": "concepts/rpo-rto.html",
-    "runbooks": "runbooks/index.html",
-    "RPO": "concepts/rpo-rto.html",
-    "STONITH": "how-to/fencing.html",
-    "virtual IP": "how-to/virtual-ip.html",
-    "Sidekiq": "how-to/frameworks.html",
-    "maintenance mode": "how-to/reboot.html",
-    "reboot": "how-to/reboot.html",
-    "FLUSHALL": "how-to/backup.html",
+    "split-brain": "guarantees.html",
+    "network partition": "guarantees.html",
+    "replication lag": "concepts.html",
+    "full sync": "concepts.html",
+    "rolling restart": "runbooks/operations.html",
+    "downtime": "guarantees.html",
+    "runbooks": "index.html",
+    "RPO": "guarantees.html",
+    "STONITH": "setup.html",
+    "virtual IP": "setup.html",
+    "Sidekiq": "clients.html",
+    "maintenance mode": "runbooks/operations.html",
+    "reboot": "runbooks/operations.html",
+    "FLUSHALL": "runbooks/recovery.html",
     "troubleshooting": "troubleshooting.html",
 }
 
@@ -71,7 +71,7 @@ def test_search_finds_the_right_page_first(browser, base_url, query, page):
     assert urlsplit(link.get_attribute("href")).path == f"/{page}"
 
 
-@pytest.mark.parametrize("page", ["index.html", "concepts/architecture.html", "concepts/failover.html"])
+@pytest.mark.parametrize("page", ["index.html", "concepts.html", "dev/bench.html"])
 def test_diagrams_load_and_nothing_comes_from_the_network(browser, base_url, page):
     browser.get(base_url + page)
     widths = [image.get_property("naturalWidth") for image in browser.find_elements(By.CSS_SELECTOR, "article img")]
