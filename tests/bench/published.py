@@ -10,9 +10,9 @@ from .picture import bars_svg
 PAGE, CHART = "docs/dev/bench.md", "docs/images/downtime.svg"
 FAULTS = ("crash", "hang", "power-off-both", "switchover")
 TITLES = {
-    "standard": "redis-ha-agents, standard",
-    "fast": "redis-ha-agents, fast",
     "durable": "redis-ha-agents, durable",
+    "fast": "redis-ha-agents, fast",
+    "standard": "redis-ha-agents, standard",
     "standalone-tuned": "Sentinel and HAProxy",
     "heartbeat-tuned": "ocf:heartbeat:redis",
 }

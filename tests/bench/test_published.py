@@ -55,8 +55,16 @@ def test_the_readme_has_the_measured_idle_cost():
 @pytest.mark.parametrize("document", ["README.md", "docs/index.md"])
 def test_the_claim_has_the_measured_medians(document):
     crash = published.medians()["crash"]
-    claim = f"resume {crash['fast']} s after a crash, where tuned Sentinel needs {crash['standalone-tuned']} s"
+    claim = f"resume {crash['durable']} s after a crash, where tuned Sentinel needs {crash['standalone-tuned']} s"
     assert claim in (TOP / document).read_text()
+
+
+def test_the_readme_has_the_measured_rates():
+    """The columns with a delay come last, so theirs are the cells that the table keeps for etcd and WAITAOF."""
+    rates = published.table(published.PAGE, "The durable profile beside etcd")["50 writers"]
+    text = " ".join((TOP / "README.md").read_text().split())
+    assert f"reach {rates['durable, +2 ms']} writes a second" in text
+    assert f"etcd has {rates['etcd']} and `WAITAOF` {rates['WAITAOF']}" in text
 
 
 def test_the_home_page_names_this_version():
