@@ -567,7 +567,7 @@ static void the_advice_for_a_lost_node_does_not_leave_two_nodes(void **unused)
 
     evaluate(replica_offline);
     remedy = finding_remedy(findings.first, TOOL_PCS);
-    assert_contains(remedy, "nodes.md");
+    assert_contains(remedy, "\"Replace a node\" in docs/runbooks/operations.md");
     assert_null(strstr(remedy, "node remove"));
     assert_null(strstr(remedy, "node delete"));
 }
