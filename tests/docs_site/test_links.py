@@ -11,7 +11,7 @@ from documents import TOP
 PLAIN_LINK = re.compile(r"(?:\bdocs|\{\{documentation\}\}|PLAN_DOCUMENTATION \")/([\w/-]+)\.md(?:#([\w-]+))?")
 QUOTED_HEADING = re.compile(r'"([A-Z][^"]*)" in docs/([\w/-]+)\.md')
 SOURCES = ("agents/**/*.[ch]", "agents/**/*.tmpl", "lib/**/*.[ch]", "lib/**/*.def", "crm-examples/**/*.yml")
-SOURCES += ("crm-examples/**/*.py", "quickstart", "build/plain/man/*", "build/plain/reference/*")
+SOURCES += ("crm-examples/**/*.py", "docs/**/*.md", "quickstart", "build/plain/man/*", "build/plain/reference/*")
 
 
 @pytest.fixture(scope="module")

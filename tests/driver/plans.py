@@ -348,6 +348,7 @@ def release():
     ]
     return [
         INSTALL,
+        SITE,
         *map(conda, CONDA_SERVERS),
         PARTS["speed"],
         Parallel([[Parallel([first_lab, second_lab]), single_lab], without_lab]),

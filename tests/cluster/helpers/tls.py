@@ -34,8 +34,9 @@ class TlsCluster(Cluster):
     def run_section(self, names, title, which=slice(None)):
         """Runs the commands under a heading of the guide on each of the nodes."""
         lines = "\n".join(["set -eu", *commands(GUIDE, title)[which]]).replace("192.0.2.10", self.example.vip)
+        lines = lines.replace("tls-port 16379", f"tls-port {self.redis_port}")
         for name in names:
-            self.node(name).run(lines.replace("tls-port 16379", f"tls-port {self.redis_port}"), timeout=300, env={"REDISCLI_AUTH": self.example.password})
+            self.node(name).run(lines, timeout=300, env={"REDISCLI_AUTH": self.example.password})
 
     def share_certificates(self):
         """Copies the certificates from n1 to the other nodes and to the client."""
