@@ -6,8 +6,8 @@
  * resource-agent.dtd. Its declarations cannot be inlined, because Pacemaker would log errors.
  *
  * This does not use libxml2, because an agent is started for every action. On Debian 12, that
- * library brings ICU and libstdc++ with it, and raises the CPU time of meta-data from 0.9 to 2.0
- * ms.
+ * library brings ICU and libstdc++ with it, and raises the CPU time of meta-data from
+ * 0.9 to 2.0 ms.
  */
 #include "lib/base/str.h"
 #include "lib/ocf/ocf.h"

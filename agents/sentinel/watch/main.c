@@ -8,13 +8,11 @@
  * Promotions arrive as routes (lib/ha/routing/route.h). They are passed on in a hello
  * message, the way Sentinels inform each other. Sentinel adopts the address in a hello if its epoch
  * is higher than its own. Every node uses the epoch of the promotion, so an older message can never
- * undo a newer one.
+ * undo a newer one. That epoch begins with Corosync's ring number, so it far exceeds Sentinel's own
+ * counter. A Sentinel that misses a promotion learns of it from a peer within two seconds.
  *
  * Sentinel is polled once a second. The replies provide the node attributes, and show whether a
  * promotion still has to be passed on.
- *
- * That epoch begins with Corosync's ring number, so it far exceeds Sentinel's own counter. A
- * Sentinel that misses a promotion learns of it from a peer within two seconds.
  */
 #include "agents/sentinel/server/applied.h"
 #include "agents/sentinel/server/sentinel.h"

@@ -2,7 +2,8 @@
 /*
  * Tries once a second to open a TCP connection on each path of the other nodes, and passes the
  * results to the protocol together with the rest of `watch->connectivity`. Unlike an endpoint
- * probe, a path probe is answered by the kernel, so it shows the state of the network alone.
+ * probe, a path probe is answered by the kernel, so it shows the state of the network alone. A
+ * server at maxclients thus counts as reachable, and logs nothing, even with TLS.
  */
 #ifndef RHA_REDIS_WATCH_CLIENTS_PATH_PROBER_H
 #define RHA_REDIS_WATCH_CLIENTS_PATH_PROBER_H

@@ -3,13 +3,13 @@
  * Owns the UDP socket of the heartbeats, and the keys of all watches.
  *
  * Heartbeats also reveal the faults under which Corosync cannot be relied on. Corosync 3.1.7, with
- * knet, three nodes and a token of 3 s, behaved as follows in one run of each, and recovered 2 to 4
- * s after the repair. The simulation has only the first pattern.
+ * knet, three nodes and a token of 3 s, behaved as follows in one run of each, and recovered
+ * 2 to 4 s after the repair. The simulation has only the first pattern.
  *
  * - With the link n1-n2 or n1-n3 broken, one end gets a ring of its own after about 7 s, and then
  *   every 3.6 s. The others get nothing, not even a membership.
- * - With the link n2-n3 broken, n1 and n3 get a ring after 9 s, which works for 3.6 s in every 9.6
- *   s.
+ * - With the link n2-n3 broken, n1 and n3 get a ring after 9 s, which works for 3.6 s in
+ *   every 9.6 s.
  * - If packets over 1,400 bytes vanish at n1, only n1 still gets messages once it has sent a large
  *   one. After 22 s, the healthy n2 is alone.
  */

@@ -2,6 +2,9 @@
 /*
  * Measures write downtime: the time during which clients cannot reach a primary that accepts
  * writes.
+ *
+ * Only the primary adds an outage to the total, when it accepts writes again. A node that sees no
+ * primary may merely be partitioned, and an outage that several nodes added would count twice.
  */
 #include "agents/redis/watch/core/history_private.h"
 

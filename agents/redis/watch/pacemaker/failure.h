@@ -9,8 +9,9 @@
  *
  * With on-fail=block, the hang of a primary has ended its epoch, so it stays suspended until the
  * operator acts. With on-fail=ignore, Pacemaker still follows the scores, so a delayed score would
- * leave the cluster without a primary. Only on-fail=demote lets the monitor report first and still
- * have the role moved, because any later demotion, promotion or start settles such a failure.
+ * leave the cluster without a primary. With on-fail=demote, the monitor can report first, because
+ * any later demotion, promotion or start settles such a failure. With on-fail=restart, it would
+ * count again at a later demotion.
  */
 #ifndef RHA_REDIS_WATCH_PACEMAKER_FAILURE_H
 #define RHA_REDIS_WATCH_PACEMAKER_FAILURE_H

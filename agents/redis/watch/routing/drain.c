@@ -18,9 +18,9 @@
  * All of these have a time limit, and end at once when the protocol issues another order. A primary
  * that gives up its role for safety is not held back at all.
  *
- * RQ, for example, would lose a job whose write waited in the pause. The price is that a switchover
- * which is canceled during its pause has closed its clients once, and that a server without a lull
- * interrupts the commands in flight. Subscribers stay until the seal.
+ * Without these preparations, RQ would lose a job whose write waited in the pause. Their price is
+ * that a switchover which is canceled during its pause has closed its clients once, and that a
+ * server without a lull interrupts the commands in flight. Subscribers stay until the seal.
  *
  * Sentinel closes all clients of each replica that it reconfigures, whereas ours keep their
  * readers. A late reply closes them, because UNBLOCKED does more harm than a reconnection.

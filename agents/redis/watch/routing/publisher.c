@@ -6,8 +6,8 @@
  * Reads behind a stalled link are up to 7 s old. The replica learns within 1.3 s that it is behind,
  * remains current for 2 s more, and is stale 3 s later (protocol/policy/route.c). The last two can
  * each be noticed one poll of 0.3 s late. Shorter periods would leave it less time to reconnect.
- * While a firewall blocks the heartbeats, a primary that has stopped writing is heard only every 5
- * s, which adds 3 s. Without a writable primary, a current replica keeps its readers.
+ * While a firewall blocks the heartbeats, a primary that has stopped writing is heard only
+ * every 5 s, which adds 3 s. Without a writable primary, a current replica keeps its readers.
  */
 #include "agents/redis/watch/routing/publisher.h"
 

@@ -413,6 +413,10 @@ static bool may_lack_confirmed_writes(const struct protocol_member *last,
 /*
  * Returns a server other than the winner that has all acknowledged writes of a crashed durable
  * primary, or NULL. That is the primary itself, or else the one that would have won without it.
+ *
+ * There is none after a demotion, if a retraction or a power failure may have cost that primary a
+ * confirmed write, or if it is the winner and a replica has failed too. Under a ban of the winner,
+ * writes then wait.
  */
 static const struct protocol_member *find_runner_up(const struct protocol *p,
                                                     const struct rank_input *all, size_t winner)

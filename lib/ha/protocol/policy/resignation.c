@@ -10,6 +10,7 @@
  *
  * - A primary without progress also resigns in maintenance mode, or if all others are banned.
  *   Nobody is promoted, so writes pause for 10 s in every 70 s.
+ * - Without node_down_after, nothing resigns, and writes stop if Corosync excludes the primary.
  * - If large requests vanish but large heartbeats arrive, the role stays.
  * - While large packets vanish, Corosync may later exclude a healthy node, including the
  *   successor's. The virtual IP can then move to the faulty one, if large heartbeats still reach it

@@ -58,7 +58,10 @@ static int hide(const char *path, const struct redis_extent *extent)
     return rc ? rc : file_write_atomic(path, empty, FILE_MODE);
 }
 
-/* A server that somebody has promoted by hand has its writes there. Returns 0 or -errno. */
+/*
+ * A server that somebody has promoted by hand has its writes there, unless it has rewritten its AOF
+ * since. Returns 0 or -errno.
+ */
 static int keep_if_written(const char *last)
 {
     cleanup_free char *kept = xasprintf("%s.%lld", last, (long long)time(nullptr));
