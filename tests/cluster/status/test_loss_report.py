@@ -78,7 +78,7 @@ def test_a_proven_failover_says_nothing_of_writes_that_bypassed_the_gate(cluster
 
     status, change = report(cluster, new)
     assert (change["proven"], change["lost_bytes"]) == (True, None)
-    assert "Lost No write that redis-gate acknowledged. Writes that bypassed it" in status
+    assert "Lost No write that redis-gate acknowledged. Any that went to Redis's own port" in status
     history = cluster.node(new).output("redis-ha history")
     assert "none via gate" in history.splitlines()[1] and "own port may be lost" in history
     assert not re.search(r"^redis_ha_lost_bytes\S* 0$", cluster.node(new).output("redis-ha metrics"), re.M)
