@@ -90,4 +90,5 @@ nav:
       - dev/bench.md
       - dev/building.md
       - tests/lab/README.md
+      - tests/apps/README.md
       - CONTRIBUTING.md

@@ -16,7 +16,14 @@ from mkdocs.structure.files import File, Files
 
 TOP = Path(__file__).resolve().parents[1]
 BUILD = Path(os.environ.get("RHA_BUILD_DIR", TOP))
-EXTERNAL_FILES = ("CONTRIBUTING.md", "NEWS.md", "SECURITY.md", "crm-examples/**/*", "tests/lab/README.md")
+EXTERNAL_FILES = (
+    "CONTRIBUTING.md",
+    "NEWS.md",
+    "SECURITY.md",
+    "crm-examples/**/*",
+    "tests/apps/README.md",
+    "tests/lab/README.md",
+)
 RELATIVE_LINK = re.compile(r"(?<=\]\()(?!\w+:)[^)#\s]+")
 
 

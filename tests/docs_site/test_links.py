@@ -8,7 +8,9 @@ from markdown.extensions.toc import slugify
 
 from documents import TOP
 
-PLAIN_LINK = re.compile(r"(?:\bdocs|\{\{documentation\}\}|PLAN_DOCUMENTATION \")/([\w/-]+)\.md(?:#([\w-]+))?")
+PLAIN_LINK = re.compile(
+    r"(?:(?<!/)docs|agents/docs|\{\{documentation\}\}|PLAN_DOCUMENTATION \")/([\w/-]+)\.md(?:#([\w-]+))?"
+)
 QUOTED_HEADING = re.compile(r'"([A-Z][^"]*)" in docs/([\w/-]+)\.md')
 SOURCES = ("agents/**/*.[ch]", "agents/**/*.tmpl", "lib/**/*.[ch]", "lib/**/*.def", "crm-examples/**/*.yml")
 SOURCES += ("crm-examples/**/*.py", "docs/**/*.md", "quickstart", "build/plain/man/*", "build/plain/reference/*")
