@@ -35,6 +35,11 @@ def test_probes_of_the_gate_cause_no_tls_errors(encrypted):
         return encrypted.log_lines_by_node("/var/log/redis/redis-server.log", "Error accepting")
 
     encrypted.wait_healthy()
+    encrypted.wait(
+        lambda: all(len(pids) == 2 for pids in workers(encrypted).values()),
+        60,
+        "HAProxy's previous workers, whose checks have no TLS, have exited",
+    )
     before = errors()
     for name in NODES:
         facts = encrypted.node(name).output(f"/usr/libexec/redis-ha/redis-selfcheck redis {name} --background")
