@@ -62,12 +62,18 @@ def turn_on(cluster):
 
 
 def turn_off(cluster):
+    """Waits until the gates have stopped. With gate_only they keep running, and only relay."""
+    keeps_gates = cluster.is_filtered(cluster.node("n1"))
     cluster.pcs("resource", "update", "redis", "synchronous=false")
-    cluster.wait(
-        lambda: not any(gates(cluster).values()) and not any(cluster.attributes("haproxy-synchronous").values()),
-        90,
-        "the gates have stopped",
-    )
+
+    def is_off():
+        if any(cluster.attributes("haproxy-synchronous").values()):
+            return False
+        if keeps_gates:
+            return all(report(cluster, node.name).get("guarantee") == "none" for node in cluster.lab.nodes)
+        return not any(gates(cluster).values())
+
+    cluster.wait(is_off, 90, "synchronous mode is off")
 
 
 def replace_gate(cluster, name, signal):
