@@ -7,6 +7,7 @@ import pytest
 
 from cluster.helpers.findings import finding_ids, remedy_commands, report, wait_finding
 from cluster.helpers.outages import power_cycle_all
+from cluster.helpers.site_outage import boot, power_failure
 from cluster.helpers.synchronous_kit import force_promote, lagging, last_promotion, turn_off, turn_on, wait_counted
 from cluster.helpers.users import ADMIN_CLI
 
@@ -121,19 +122,43 @@ def assert_not_counted(cluster, primary, uncounted, other):
         assert "OK" not in reply.stdout
 
 
+def cause_full_sync(cluster, primary, replica):
+    cluster.node(replica).run(
+        f"{ADMIN_CLI} -p {cluster.redis_port}",
+        input=f"MULTI\nREPLICAOF NO ONE\nREPLICAOF {cluster.host_of(primary)} {cluster.redis_port}\nEXEC\n",
+    )
+
+
 def test_a_replica_confirms_nothing_while_it_writes_its_first_aof(cluster):
     """An ordinary rewrite, on the other replica, is no obstacle."""
     primary, (syncing, other) = wait_counted(cluster), cluster.replicas()
     for name in (syncing, other):
         cluster.redis(name, "CONFIG", "SET", "rdb-key-save-delay", "600000000")
     cluster.redis(other, "BGREWRITEAOF")
-    cluster.node(syncing).run(
-        f"{ADMIN_CLI} -p {cluster.redis_port}",  # This causes a full sync.
-        input=f"MULTI\nREPLICAOF NO ONE\nREPLICAOF {cluster.host_of(primary)} {cluster.redis_port}\nEXEC\n",
-    )
+    # Valkey 9.1 would otherwise take the file that it has received for its AOF, and write none.
+    cluster.redis(syncing, "CONFIG", "SET", "aof-use-rdb-preamble", "no")
+    cause_full_sync(cluster, primary, syncing)
     cluster.discard_after_test()
     cluster.wait(lambda: cluster.info(syncing, "persistence")["aof_rewrite_in_progress"] == "1", 60, "it rewrites")
     assert_not_counted(cluster, primary, syncing, other)
+
+
+@pytest.mark.topologies("disks")
+def test_a_write_survives_in_the_aof_that_follows_a_full_sync(cluster):
+    """Only that replica returns with the write. In Valkey 9.1, its AOF begins with the file that it has received."""
+    primary, (synced, behind) = wait_counted(cluster), cluster.replicas()
+    cluster.discard_after_test()
+    full_syncs = cluster.info(primary, "stats")["sync_full"]
+    cause_full_sync(cluster, primary, synced)
+    cluster.wait(lambda: cluster.info(primary, "stats")["sync_full"] != full_syncs, 60, "a full sync has begun")
+    wait_counted(cluster)
+    with lagging(cluster, primary, behind):
+        cluster.via_vip_retrying("SET", "overlapping", "acknowledged")
+        power_failure(cluster.lab)
+    boot(cluster.lab, absent=primary)
+    assert cluster.wait_promoted_elsewhere(primary, 90) == synced
+    assert cluster.via_vip_retrying("GET", "overlapping") == "acknowledged"
+    assert report(cluster, synced, "history")["promotions"][0]["proven"]
 
 
 def test_a_replica_that_has_rejected_a_write_confirms_nothing(cluster):
