@@ -10,7 +10,7 @@ from cluster.helpers.findings import remedy_commands, report, wait_finding
 from cluster.helpers.harness import HAPROXY_CFG
 from cluster.helpers.outages import power_cycle_all
 from cluster.helpers.setup_steps import STEP_COMMAND
-from cluster.helpers.synchronous_kit import gates, turn_off, wait_counted
+from cluster.helpers.synchronous_kit import gates, wait_counted
 
 pytestmark = pytest.mark.profiles("durable")
 
@@ -22,9 +22,8 @@ BYPASSES = "haproxy-bypasses-gate"
 def add_bypass(cluster, node):
     """Adds a valid section to the node's file. Returns the previous text."""
     text = node.read(HAPROXY_CFG)
-    node.write(
-        HAPROXY_CFG, f"{text}listen direct\n    bind :{BYPASS_PORT}\n    server n1 {cluster.host_of('n1')}:6379\n"
-    )
+    server = f"{cluster.host_of('n1')}:{cluster.redis_port}"
+    node.write(HAPROXY_CFG, f"{text}listen direct\n    bind :{BYPASS_PORT}\n    server n1 {server}\n")
     return text
 
 
@@ -34,7 +33,7 @@ def has_bypass(node):
 
 def use_own_backends(cluster):
     """Writes such a file on every node, with the ports of the current one."""
-    text = own_backends_config(cluster.lab, cluster.address)
+    text = own_backends_config(cluster.lab, cluster.address).replace(":6379 check", f":{cluster.redis_port} check")
     for node in cluster.lab.nodes:
         node.write(HAPROXY_CFG, text)
 
@@ -65,10 +64,10 @@ def assert_mode_is_refused(cluster):
     return findings
 
 
+@pytest.mark.profiles("fast")
 def test_the_mode_does_not_take_effect_until_the_file_is_replaced(cluster):
-    wait_counted(cluster)
+    """The cluster has no gate_only, which would keep the gates running."""
     cluster.discard_after_test()
-    turn_off(cluster)
     use_own_backends(cluster)
     cluster.reload_haproxy("own")
     cluster.wait_attributes("haproxy-own-backends", dict.fromkeys(cluster.names, "redis:writes"), 60)
