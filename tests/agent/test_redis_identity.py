@@ -142,6 +142,19 @@ def test_unreachable_server_is_named_but_not_adopted(node, spawn, until, address
     assert server.poll() is None
 
 
+def test_no_server_starts_in_the_directory_of_one_on_the_gates_port(node, spawn, until, port):
+    """The distribution's server keeps its port when redis.conf is replaced by that of the default cluster."""
+    gate_port = port()
+    one = node(gate_port=gate_port)
+    pid_file = one.directory / "pid"
+    server = one.start_unmanaged(spawn, "--port", gate_port, "--pidfile", pid_file)
+    until(lambda: pid_file.exists() and pid_file.read_text(), "it wrote its pid file")
+    reason = one.must("start", ocf.ERR_GENERIC).reason
+    assert reason.startswith(f"[port-in-use owner={server.pid} ") and f"on port {gate_port} " in reason
+    one.must("stop")
+    assert server.poll() is None and not one.is_open()
+
+
 def test_primary_with_a_replica_is_adopted_whatever_its_address(node, redis, spawn, until):
     """Otherwise the cluster would promote that replica while the primary is still serving."""
     one, two = node(address="127.0.0.5"), redis()

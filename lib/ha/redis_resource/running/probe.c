@@ -220,22 +220,22 @@ static char *describe_foreign(const struct redis_server *server, const struct pr
 }
 
 static enum redis_state set_foreign(const struct redis_server *server, const struct proc_id *id,
-                                    struct redis_view *view)
+                                    int port, struct redis_view *view)
 {
     view->process = *id;
     view->is_outdated = is_outdated_server(server, id);
     if (server_is_claimed(server->context, id)) {
         set_problem(
             view, xasprintf("set a different port: process %d of another resource is using port %d",
-                            (int)id->pid, server->port));
+                            (int)id->pid, port));
     } else if (view->is_outdated) {
         set_problem(view, xasprintf("run `kill -9 %d`: this unmanaged server on port %d has stale "
                                     "data and would overwrite the newer data files",
-                                    (int)id->pid, server->port));
+                                    (int)id->pid, port));
     } else {
         cleanup_free char *defect = describe_foreign(server, id, view);
 
-        set_problem(view, unmanaged_reason(server, &view->info, &view->process, defect));
+        set_problem(view, unmanaged_reason(server, &view->info, &view->process, port, defect));
     }
     return REDIS_FOREIGN;
 }
@@ -249,16 +249,20 @@ static bool reject_unreachable(const struct redis_server *server, const struct p
     if (!defect)
         return false;
     view->process = *id;
-    set_problem(view, unmanaged_reason(server, &view->info, &view->process, defect));
+    set_problem(view, unmanaged_reason(server, &view->info, &view->process, server->port, defect));
     return true;
 }
 
 void redis_probe_other_addresses(const struct redis_server *server, struct redis_view *view)
 {
     struct proc_id id;
+    int port;
 
-    if (view->state == REDIS_STOPPED && !view->dying && unmanaged_find_on_port(server, &id))
-        view->state = set_foreign(server, &id, view);
+    if (view->state != REDIS_STOPPED || view->dying)
+        return;
+    port = unmanaged_find_on_port(server, &id);
+    if (port)
+        view->state = set_foreign(server, &id, port, view);
 }
 
 static void set_process(struct redis_view *view, const struct proc_id *id)
@@ -286,9 +290,10 @@ static enum redis_state identify_by_listener(const struct redis_server *server,
     if (rc)
         return REDIS_UNKNOWN;
     if (!may_adopt(server, &id))
-        return set_foreign(server, &id, view);
+        return set_foreign(server, &id, server->port, view);
     if (needs_pidfile && redis_read_pidfile(server) != id.pid)
-        return state == REDIS_ACCESS_DENIED ? set_foreign(server, &id, view) : REDIS_UNKNOWN;
+        return state == REDIS_ACCESS_DENIED ? set_foreign(server, &id, server->port, view)
+                                            : REDIS_UNKNOWN;
     if (reject_unreachable(server, &id, view))
         return REDIS_FOREIGN;
 
@@ -321,12 +326,12 @@ static enum redis_state adopt_or_reject(const struct redis_server *server, struc
         /* The pid in INFO is not that of the process that owns the port. */
         if (find_port_owner(server, nullptr, &id) < 0)
             id = (struct proc_id){.pid = pid};
-        return set_foreign(server, &id, view);
+        return set_foreign(server, &id, server->port, view);
     }
     if (rc)
         return REDIS_UNKNOWN;
     if (view->info.is_sentinel || !may_adopt(server, &id))
-        return set_foreign(server, &id, view);
+        return set_foreign(server, &id, server->port, view);
     if (reject_unreachable(server, &id, view))
         return REDIS_FOREIGN;
 

@@ -58,7 +58,7 @@ void redis_view_close(struct redis_view *view);
 
 /*
  * Turns a stopped view into a foreign one if a start would conflict with a process that listens on
- * an address which redis_probe() does not try. This may scan all processes.
+ * an address or port which redis_probe() does not try. This may scan all processes.
  */
 void redis_probe_other_addresses(const struct redis_server *server, struct redis_view *view);
 

@@ -75,22 +75,28 @@ static bool uses_data_dir(const struct redis_server *server, const struct proc_i
     return str_starts(dir, "/") && !str_eq(dir, "/") && proc_has_cwd(id, dir);
 }
 
-bool unmanaged_find_on_port(const struct redis_server *server, struct proc_id *id)
+/* The gate's port is where a server listens that predates the redis.conf of a default cluster. */
+int unmanaged_find_on_port(const struct redis_server *server, struct proc_id *id)
 {
     cleanup_listeners struct listeners all = {};
 
     (void)listeners_read(&all);
     for (size_t i = 0; i < all.count; i++) {
         struct listeners one = {.count = 1, .listener = &all.listener[i]};
+        int port = one.listener->port;
+        bool is_own_port = port == server->port;
 
-        if (one.listener->port != server->port || listeners_owner(&one, server->binary, id))
+        if (!is_own_port && port != server->params->gate_port)
             continue;
-        if (redis_conf_bind(server->conf, one.listener->address) == REDIS_BIND_COVERED)
-            return true;
+        if (listeners_owner(&one, server->binary, id))
+            continue;
+        if (is_own_port &&
+            redis_conf_bind(server->conf, one.listener->address) == REDIS_BIND_COVERED)
+            return port;
         if (uses_data_dir(server, id) && !server_is_claimed(server->context, id))
-            return true;
+            return port;
     }
-    return false;
+    return 0;
 }
 
 /* Another program on the port, such as a container engine, may serve much more than this port. */
@@ -131,13 +137,13 @@ static char *format_finding(const struct redis_server *server, const struct redi
 }
 
 char *unmanaged_reason(const struct redis_server *server, const struct redis_info *info,
-                       const struct proc_id *id, const char *defect)
+                       const struct proc_id *id, int port, const char *defect)
 {
     /* Without a start time, the pid is only what the server says, possibly in a container. */
     cleanup_free char *text =
-        id->start_ticks ? xasprintf("process %d on port %d %s", (int)id->pid, server->port, defect)
-                        : xasprintf("a server responds on port %d, but its process was not found",
-                                    server->port);
+        id->start_ticks
+            ? xasprintf("process %d on port %d %s", (int)id->pid, port, defect)
+            : xasprintf("a server responds on port %d, but its process was not found", port);
     cleanup_free char *command = nullptr;
 
     if (server->mode == REDIS_MODE_PROMOTABLE && server->conf)

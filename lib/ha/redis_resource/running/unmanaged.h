@@ -18,16 +18,17 @@ char *unmanaged_why_unreachable(const struct redis_server *server, const struct 
                                 const struct proc_id *id);
 
 /*
- * Returns true, and fills in *id, if a process on any address of the server's port would keep a new
- * server from listening, or would share its data directory. This may scan all processes.
+ * Finds a process on any address of the server's port that would keep a new server from listening,
+ * or one on that port or on `gate_port` that would share its data directory. Returns its port and
+ * fills in *id, or returns 0. This may scan all processes.
  */
-bool unmanaged_find_on_port(const struct redis_server *server, struct proc_id *id);
+int unmanaged_find_on_port(const struct redis_server *server, struct proc_id *id);
 
 /*
- * Returns the exit reason for the foreign process `id`, with what is needed to stop it.
+ * Returns the exit reason for the foreign process `id` on `port`, with what is needed to stop it.
  * `defect` ends a sentence about the process. The caller frees the reason.
  */
 char *unmanaged_reason(const struct redis_server *server, const struct redis_info *info,
-                       const struct proc_id *id, const char *defect);
+                       const struct proc_id *id, int port, const char *defect);
 
 #endif
