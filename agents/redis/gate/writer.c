@@ -95,7 +95,7 @@ static bool is_ended_by_garbage(const struct gate_writer *writer)
 {
     uint64_t epoch = writer->recorder.orders->epoch;
 
-    if (!epoch || !writer->ended || *writer->ended < epoch)
+    if (!writer->recorder.orders->is_durable || !writer->ended || *writer->ended < epoch)
         return false;
     return watermark_read(writer->job.fd).is_unreadable;
 }
