@@ -103,7 +103,6 @@ def test_another_server_moves_in_from_this_one(cluster, old, pytestconfig, repor
     report_figure(f"Redis {old.info('redis_version')} to Valkey {version}: {gap:.2f} s without writes")
 
 
-@pytest.mark.profiles("durable")
 def refresh(cluster):
     """After this, a change of `upstream` needs a prepared reload, which a declined command must not request."""
     cluster.settle()
@@ -111,6 +110,7 @@ def refresh(cluster):
     cluster.settle()
 
 
+@pytest.mark.profiles("durable")
 def test_replaced_data_is_shown_confirmed_and_restorable(cluster, old):
     command = f"redis-ha follow {old.address} --auth-file {AUTH_FILE}"
     refresh(cluster)
