@@ -96,8 +96,8 @@ def test_unreachable_servers_on_all_nodes_are_named_and_their_keys_kept(pytestco
         lab.wait(lambda: n1.output("redis-cli SET earlier 1 && redis-cli SAVE && redis-cli DEL earlier"), 30, "a save")
         n2.run(BY_HAND.format("--bind '*' --protected-mode yes"))
         n3.run(BY_HAND.format("--bind '*' --requirepass another"))
+        cluster = overlooking_units(lab, "durable")  # It would refuse a server with keys on its own node.
         lab.wait(lambda: n1.output("redis-cli SET precious 1") == "OK", 30, "the unit's server has a key")
-        cluster = overlooking_units(lab, "durable")
 
         for name in ("n3", "n2", "n1"):
             finding = wait_finding(cluster, "n3", "port-in-use", on=name)
