@@ -13,7 +13,7 @@ import compiler
 from cluster.helpers.backup_kit import BACKUPS, DATA, NODES
 from cluster.helpers.example import REDIS
 from cluster.helpers.users import ADMIN_CLI
-from valkey import SERVER
+from valkey import SERVER, named
 
 GOOD, MODIFIED = ["good"] * 3, ["modified"] * 3
 
@@ -477,7 +477,7 @@ def test_a_restore_works_when_no_server_can_start_and_keeps_all_files(backup_clu
     result = backup_cluster.command("n2", "restore", path)
     assert result.returncode == 0 and backup_cluster.states() == GOOD
     for name in NODES:
-        assert f"files of {name} are in {DATA}/before-restore." in result.stdout
+        assert named(f"files of {name} are in {DATA}/before-restore.") in result.stdout
         assert backup_cluster.node(name).read(f"{DATA}/before-restore/dump.rdb") == f"damaged on {name}\n"
 
 
