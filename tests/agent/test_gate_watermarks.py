@@ -75,7 +75,7 @@ class Node:
         with open(self.watermark, "r+b") as file, open(self.gate_log, "w") as log:
             arguments = resident_path("redis/redis-gate"), self.directory / "gate.sock", NOBODY, NOBODY, self.gate_port
             self.gate = self.spawn(*arguments, HOST, stdin=file, stderr=log, env=self.environment)
-        until(self.configure, "the gate has its settings")
+        until(self._configure, "the gate has its settings")
 
     def connect(self):
         return closing(Connection((HOST, self.port), None, 30, 30))
@@ -98,7 +98,7 @@ class Node:
         until(request_sync, "the server has a backlog")
         until(lambda: fields(self.call("INFO"))["rdb_bgsave_in_progress"] == "0", "its save has ended")
 
-    def configure(self):
+    def _configure(self):
         settings = {
             "owner": NOBODY,
             "server": f"{HOST} {self.port}",
@@ -202,20 +202,6 @@ def test_a_failed_write_ends_the_server(start):
     with suppress(OSError):
         node.call("INCR", "count")
     assert until(node.server.poll, "the server has ended") == -signal.SIGKILL
-
-
-def test_an_overwritten_watermark_file_ends_the_gate_without_a_further_write(start):
-    """The garbage reads as the end of the epoch, so a round in progress never finishes, and no other begins."""
-    node = start(REDIS, "--appendfsync", "everysec")
-    node.call("SET", "before", 1)
-    offset = node.offset()
-    until(lambda: (offset, False) in [(mark[1], mark[3]) for mark in node.marks()], "the watermark is firm")
-    with open(node.watermark, "r+b") as file:
-        file.write(b"garbage\n")
-        file.truncate()
-    node.configure()  # As redis-watch does at each poll
-    until(lambda: node.gate.poll() is not None, "the gate has exited")
-    assert "cannot sync the AOF or write the watermark file" in node.gate_log.read_text()
 
 
 def test_an_unreadable_aof_gets_no_watermark_unless_the_server_syncs_it(start):

@@ -205,7 +205,14 @@ static void two_torn_halves_are_unreadable(void **state)
 static void truncated_file_is_unreadable(void **state)
 {
     put(WATERMARK_FILE, "garbage");
-    assert_int_equal(watermark_open(scratch_dir, true), -EBADMSG);
+
+    cleanup_close int fd = watermark_open(scratch_dir, true);
+    struct watermark mark;
+
+    assert_int_equal(watermark_end_epochs(fd, 6, &mark), 0);
+    assert_int_equal(watermark_load_ended(scratch_dir), 6);
+    assert_true(mark.is_unreadable);
+    assert_null(watermark_map_ended(fd));
     assert_unreadable();
 }
 

@@ -87,25 +87,10 @@ static void on_finished(evutil_socket_t fd, short what, void *data)
         writer->error = rc;
 }
 
-/*
- * Returns true if the epoch seems to have ended only because the file was overwritten. Nothing is
- * confirmed then, so no further write would come and find the damage.
- */
-static bool is_ended_by_garbage(const struct gate_writer *writer)
-{
-    uint64_t epoch = writer->recorder.orders->epoch;
-
-    if (!writer->recorder.orders->is_durable || !writer->ended || *writer->ended < epoch)
-        return false;
-    return watermark_read(writer->job.fd).is_unreadable;
-}
-
 int gate_writer_update(struct gate_writer *writer)
 {
     struct job *job = &writer->job;
 
-    if (is_ended_by_garbage(writer))
-        return -EBADMSG;
     if (writer->error || writer->needs_position || !recorder_begin_write(&writer->recorder))
         return writer->error;
     if (!writer->ended)

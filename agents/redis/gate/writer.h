@@ -35,9 +35,7 @@ bool gate_writer_needs_position(const struct gate_writer *writer);
 void gate_writer_on_position(struct gate_writer *writer, const struct barrier_position *position,
                              int64_t asked_us);
 
-/*
- * Begins a write if one is due. Returns 0, -EBADMSG if the watermark file was overwritten, or the
- * -errno of a write or sync that has ever failed.
+/* Begins a write if one is due. Returns 0, or the -errno of a write or sync that has ever failed.
  */
 [[nodiscard]] int gate_writer_update(struct gate_writer *writer);
 

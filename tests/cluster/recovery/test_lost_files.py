@@ -69,6 +69,15 @@ def test_lost_files_are_reported_and_written_again(cluster, ledger, kind, where)
     assert_nothing_lost(cluster, ledger)
 
 
+def test_garbage_before_intact_watermarks_does_not_stop_the_writes(cluster, ledger):
+    """The first bytes of the file tell the gate which epochs have ended."""
+    with ledger.writing():
+        for node in cluster.lab.nodes:
+            node.run(f"echo garbage | dd of={STATE}/watermark conv=notrunc")
+        ledger.wait_writes(WRITES)
+    ledger.verify()
+
+
 @pytest.mark.parametrize("kind", ["everything", "incremental", "manifest", "truncated", "watermark"])
 def test_a_stop_before_the_repair_loses_no_key(cluster, ledger, kind):
     if kind != "watermark":

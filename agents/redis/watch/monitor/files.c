@@ -35,6 +35,7 @@ struct check {
     enum lost_file lost_watermark;
     bool has_watermark;
     int64_t unreadable_age_ms;
+    uint64_t ended;
 };
 
 struct file_monitor {
@@ -64,6 +65,7 @@ static void check_watermark(struct check *check)
 
     check->lost_watermark = mark.is_unreadable ? LOST_FILE_WATERMARK_CONTENTS : LOST_FILE_NONE;
     check->has_watermark = mark.epoch;
+    check->ended = watermark_load_ended(check->state_dir);
     check->unreadable_age_ms = file_age_ms(kept);
     if (check->watermark_fd >= 0 && fstat(check->watermark_fd, &status) == 0 && !status.st_nlink &&
         check->is_synchronous)
@@ -191,10 +193,25 @@ static void update_display(struct file_monitor *monitor)
         report_repair(monitor);
 }
 
+/*
+ * Garbage in the watermark file reads as the end of the epoch, so the gate confirms nothing. Each
+ * write of the epoch file stores the true value there.
+ */
+static void correct_ended(const struct file_monitor *monitor)
+{
+    const struct protocol *p = monitor->watch->protocol;
+
+    if (!p->file.loaded || monitor->check.ended <= protocol_ended_in(&p->record))
+        return;
+    log_warning("the watermark file ends an epoch that has not ended; correcting that");
+    monitor->watch->history.needs_write = true;
+}
+
 static void on_checked(void *data, int rc)
 {
     struct file_monitor *monitor = data;
 
+    correct_ended(monitor);
     if (rc == -EAGAIN || monitor->check.run != monitor->run)
         return;
     if (monitor->check.has_lost_directory)

@@ -66,7 +66,7 @@ static int read_watermark(const struct epoch_store *store, const struct protocol
     position->epoch = rc ? 0 : mark.epoch;
     position->offset = rc ? 0 : mark.offset;
     /* Without a watermark, the vote stays open. The file monitor reports an unreadable one. */
-    return rc == -ENOENT || rc == -EBADMSG ? 0 : rc;
+    return rc == -ENOENT ? 0 : rc;
 }
 
 /* Writes the epoch file. This runs on the worker's thread. */

@@ -72,12 +72,9 @@ int watermark_open(const char *state_dir, bool may_create)
 
     if (fd < 0)
         return -errno;
-    if (is_complete(fd))
-        return fd;
     if (size_of(fd) != 0)
-        error = EBADMSG;
-    else
-        error = fsync(directory) ? errno : posix_fallocate(fd, 0, FILE_BYTES);
+        return fd;
+    error = fsync(directory) ? errno : posix_fallocate(fd, 0, FILE_BYTES);
     if (error)
         close(fd);
     return error ? -error : fd;
@@ -170,6 +167,15 @@ int watermark_end_epochs(int fd, uint64_t ended, struct watermark *mark)
     atomic_thread_fence(memory_order_seq_cst);
     *mark = watermark_read(fd);
     return rc;
+}
+
+uint64_t watermark_load_ended(const char *state_dir)
+{
+    cleanup_free char *path = xasprintf("%s/" WATERMARK_FILE, state_dir);
+    cleanup_close int fd = open(path, O_RDONLY | O_CLOEXEC);
+    uint64_t ended = 0;
+
+    return fd >= 0 && pread(fd, &ended, sizeof(ended), 0) > 0 ? ended : 0;
 }
 
 const _Atomic uint64_t *watermark_map_ended(int fd)

@@ -34,10 +34,7 @@ struct watermark {
     bool is_unreadable;
 };
 
-/*
- * Opens the file for writing. Returns a descriptor that the caller closes, -EBADMSG if the file has
- * been truncated, or another -errno.
- */
+/* Opens the file for writing. Returns a descriptor that the caller closes, or -errno. */
 [[nodiscard]] int watermark_open(const char *state_dir, bool may_create);
 
 /* Renames an unreadable file, so that a gate can begin another. None may be running. */
@@ -61,6 +58,9 @@ struct watermark watermark_read_previous(int fd, const struct watermark *last);
  * A later watermark of those epochs thus confirms nothing. Returns 0 or -errno.
  */
 [[nodiscard]] int watermark_end_epochs(int fd, uint64_t ended, struct watermark *mark);
+
+/* Returns the value of `ended` that a gate sees, or 0 if the file cannot be read. */
+uint64_t watermark_load_ended(const char *state_dir);
 
 /*
  * Returns a pointer to the present value of `ended`, which can be read without waiting for the
