@@ -35,17 +35,14 @@ static bool is_manifest(const char *path)
     return str_eq(strrchr(path, '.'), AOF_MANIFEST_SUFFIX);
 }
 
-const char *aof_copy_find_manifest(const char *path)
+/* Returns the only manifest in `directory` that lists `part`. Any manifest counts if that is NULL.
+ */
+static const char *find_manifest(const char *directory, const char *part)
 {
-    cleanup_closedir DIR *own = opendir(path);
-    const char *directory =
-        own ? path : text_format("%.*s", (int)(strrchr(path, '/') - path), path);
     cleanup_closedir DIR *listing = opendir(*directory ? directory : "/");
     const struct dirent *entry;
     const char *found = nullptr;
 
-    if (!own && is_manifest(path))
-        return path;
     while (listing && (entry = readdir(listing))) {
         const char *candidate = text_format("%s/%s", directory, entry->d_name);
         cleanup_aof_manifest struct aof_manifest manifest = {};
@@ -53,13 +50,25 @@ const char *aof_copy_find_manifest(const char *path)
         if (!is_manifest(candidate))
             continue;
         manifest = aof_manifest_read(candidate);
-        if (!own && !strlist_contains(&manifest.paths, path))
+        if (part && !strlist_contains(&manifest.paths, part))
             continue;
         if (found)
             return nullptr;
         found = candidate;
     }
     return found;
+}
+
+const char *aof_copy_manifest_in(const char *directory)
+{
+    return find_manifest(directory, nullptr);
+}
+
+const char *aof_copy_manifest_of(const char *file)
+{
+    if (is_manifest(file))
+        return file;
+    return find_manifest(text_format("%.*s", (int)(strrchr(file, '/') - file), file), file);
 }
 
 bool aof_copy_has_commands_at(int fd, int64_t offset)

@@ -26,10 +26,11 @@ struct aof_copy {
 };
 
 /*
- * Returns the manifest that `path` is, that lists it, or that is the only one in that directory.
- * Returns NULL if there is none. `path` is absolute, and the result need not be freed.
+ * These return the only manifest in `directory`, and the manifest that is or lists `file`, or NULL
+ * if there is none. The paths are absolute, and the result need not be freed.
  */
-const char *aof_copy_find_manifest(const char *path);
+const char *aof_copy_manifest_in(const char *directory);
+const char *aof_copy_manifest_of(const char *file);
 
 /* Returns true if a command or a timestamp begins at this offset of `fd`. */
 bool aof_copy_has_commands_at(int fd, int64_t offset);

@@ -143,7 +143,7 @@ static const char *stage_directory(struct restore *run)
 
     if (*source != '/')
         source = text_format("%s/%s", text_own(get_current_dir_name()), source);
-    manifest = aof_copy_find_manifest(source);
+    manifest = aof_copy_manifest_in(source);
     if (!manifest)
         return "it is not a regular file, nor the directory of one append-only file";
     return stage_aof(run, manifest);
@@ -159,7 +159,7 @@ const char *restore_stage_backup(struct restore *run)
         return from == -EINVAL ? stage_directory(run) : strerror(-from);
     if (readlink(text_format("/proc/self/fd/%d", from), path, sizeof(path) - 1) < 0)
         return text_format("its directory cannot be determined: %s", strerror(errno));
-    manifest = aof_copy_find_manifest(path);
+    manifest = aof_copy_manifest_of(path);
     if (manifest)
         return stage_aof(run, manifest);
     problem = omission_find_in_name(path);
