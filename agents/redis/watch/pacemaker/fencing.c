@@ -8,6 +8,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/pacemaker/cib.h"
+#include <stdio.h>
 
 constexpr int POLL_MS = 1000;
 constexpr int HISTORY_MS = 15000; /* The fencers have exchanged their histories within this time. */
@@ -18,17 +19,22 @@ struct fencing_monitor {
     struct watch *watch;
     struct worker *worker;
     struct loop_timer *timer;
-    uint64_t ring;   /* The last ring that has started the polling. */
-    bool is_pending; /* This belongs to the worker's thread while it runs. */
+    uint64_t ring; /* The last ring that has started the polling. */
+
+    /* These belong to the worker's thread while it runs. */
+    bool is_pending;
+    char failure[TOOL_FAILURE_SIZE];
 };
 
 /* This runs on the worker's thread. */
 static int read_history(void *data)
 {
     struct fencing_monitor *monitor = data;
+    int rc = fencing_is_pending(monitor->watch->context.node, deadline_in(CIB_WORKER_QUERY_MS),
+                                &monitor->is_pending);
 
-    return fencing_is_pending(monitor->watch->context.node, deadline_in(CIB_WORKER_QUERY_MS),
-                              &monitor->is_pending);
+    snprintf(monitor->failure, sizeof(monitor->failure), "%s", tool_failure());
+    return rc;
 }
 
 static void on_history_read(void *data, int rc)
@@ -46,6 +52,10 @@ static void on_history_read(void *data, int rc)
     watch->awaits_fencing = awaits_fencing;
     if (awaits_fencing || ring_age_ms < HISTORY_MS)
         loop_timer_start(monitor->timer, POLL_MS);
+    else if (rc)
+        log_warning("cannot read the fencing history: %s; this server may be promoted although its "
+                    "node is about to be fenced",
+                    monitor->failure);
 }
 
 static void on_timer(void *data)
