@@ -15,7 +15,8 @@
 #include <string.h>
 
 constexpr int SPARE_DIVISOR = 128; /* As in hold.lua. */
-constexpr int REPLY_MAX = 16 * 1024 * 1024;
+/* `show sess` prints up to 400 bytes for each client, and the template allows 65,536 of those. */
+constexpr int REPLY_MAX = 64 * 1024 * 1024;
 constexpr int CONNECT_WAIT_MS = 5; /* The retry interval while the socket's backlog is full. */
 
 /* ---- the socket ---- */
