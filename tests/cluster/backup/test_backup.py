@@ -14,6 +14,7 @@ from cluster.helpers.labs import undeployed_cluster
 from cluster.helpers.operator_session import normalized_tokens
 from cluster.helpers.setup_cluster import output_of
 from documents import commands, sample_output
+from valkey import SERVER, named
 
 GUIDE, BACKUP = "docs/runbooks/recovery.md", "Create a backup"
 BACKUPS = "/var/backups/redis"
@@ -95,13 +96,14 @@ def test_failed_backup_deletes_nothing(cluster, back_up):
     node.run(["umount", BACKUPS])
 
     node.run(["touch", f"{BACKUPS}/redis-2020-01-01T00-00-00.rdb"])
-    node.write("/usr/bin/redis-check-rdb.new", "#!/bin/sh\nexit 1\n", 0o755)
-    node.run("mount --bind /usr/bin/redis-check-rdb.new /usr/bin/redis-check-rdb")
+    checker = f"/usr/bin/{SERVER}-check-rdb"
+    node.write(f"{checker}.new", "#!/bin/sh\nexit 1\n", 0o755)
+    node.run(["mount", "--bind", f"{checker}.new", checker])
     before = files(cluster, "n1")
     try:
         result = back_up("n1", "--keep", "1")
     finally:
-        node.run("umount /usr/bin/redis-check-rdb")
+        node.run(["umount", checker])
     assert result.returncode == 1 and "refuses" in result.stderr and files(cluster, "n1") == before, result
 
 
@@ -203,7 +205,7 @@ def test_restore_while_clients_write(unfenced, large_dataset, make_backup, repor
             f" and {verdict.longest_gap('plain'):.1f} s during the restore ({last['writes_off_ms']} ms in the history)"
         )
     kept = unfenced.node("n1").output("ls /var/lib/redis/before-restore*").split()
-    assert "/var/lib/redis/before-restore-2:" in kept
+    assert named("/var/lib/redis/before-restore-2:") in kept
 
 
 def test_status_reports_a_restore_in_progress(cluster, make_backup):
