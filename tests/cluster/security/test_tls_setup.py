@@ -39,9 +39,9 @@ def give(node, files):
             node.write(f"{GIVEN}/{name}", text, 0o600)
 
 
-def refusal(node, options=f"--tls {GIVEN}"):
+def refusal(node, options=f"--profile standard --tls {GIVEN}"):
     """Returns the only line that `setup` prints. It must not have written anything."""
-    result = node.run(f"mkdir -p /tmp/try; cd /tmp/try && redis-ha setup --profile standard {options}", check=False)
+    result = node.run(f"mkdir -p /tmp/try; cd /tmp/try && redis-ha setup {options}", check=False)
     assert (result.returncode, result.stdout, result.stderr.count("\n")) == (1, "", 1), result
     assert node.output("ls -A /tmp/try") == ""
     return result.stderr
@@ -79,7 +79,7 @@ def test_files_are_found_and_tested(pytestconfig, tmp_path):
         for changes, reason in bad:
             give(node, {**good, **changes})
             assert reason in refusal(node), changes.keys()
-        assert "No such file" in refusal(node, "--tls /tmp/missing")
+        assert "No such file" in refusal(node, "--profile standard --tls /tmp/missing")
         give(node, good)
         node.run(
             f"cd {GIVEN} && mv redis.key /tmp/roots.key && ln -s /tmp/roots.key redis.key && chown -h nobody redis.key"
@@ -164,7 +164,7 @@ def test_later_additions_use_tls(pytestconfig, tmp_path):
         first, authority = lab.node("n1"), Authority(tmp_path)
         assert "nothing to add" in refusal(first, f"--tls {TLS_DIR}")
         give(first, dict(zip(("ca.crt", "redis.crt", "redis.key"), (authority.file.read_text(), *renewal(authority)))))
-        assert "does not replace" in refusal(first, f"--tls {GIVEN} --second cache:6390")
+        assert "does not replace" in refusal(first, f"--profile standard --tls {GIVEN} --second cache:6390")
 
         extend_setup(lab, "redis-ha setup --haproxy >more.sh")
         cluster.wait_attributes("haproxy-status", dict.fromkeys(NODES, "up"), 90)
