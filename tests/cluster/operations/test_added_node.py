@@ -156,14 +156,27 @@ def test_a_node_is_added_and_then_ports_and_addresses_change(extended):
     verify_replicas_reconnect_when_the_address_attribute_changes(extended)
 
 
-def test_the_filters_of_the_default_cluster_admit_an_added_node(pytestconfig):
+def test_the_filters_of_the_default_cluster_admit_an_added_node_and_a_changed_address(pytestconfig):
+    def verify_only_nodes_are_admitted(*addresses):
+        extended.wait_replicas(3)
+        assert cluster.wait(lambda: extended.redis(addresses[-1], "SET", "key", "1"), 30, "a write") == "OK"
+        cluster.wait(lambda: extended.n1.run("redis-ha"), 90, "the status is OK")
+        for host in addresses:
+            assert cluster.lab.client.run(f"timeout 1 redis-cli -h {host} -p 16379 PING", check=False).stdout == ""
+
     with undeployed_cluster(pytestconfig, "extended", nodes=4, bare=True) as cluster:
         extended = ExtendedCluster(cluster.lab)
         cluster.wait(lambda: "profile durable" in extended.n1.output("redis-ha"), 90, "the status is OK")
+        address = re.sub(r"\d+$", "44", extended.n1.address)
+        cluster.node("n4").run(["ip", "address", "add", f"{address}/24", "dev", "eth0"])
+        extended.edit_config("n4", f"s/^bind .*/& -{address}/")
         extended.n1.run("redis-ha switchover n4", timeout=COMMAND_TIMEOUT)
-        extended.wait_replicas(3)
-        assert cluster.wait(lambda: extended.redis(cluster.host_of("n4"), "SET", "key", "1"), 30, "a write") == "OK"
-        for node in cluster.lab.nodes:
-            assert (
-                cluster.lab.client.run(f"timeout 1 redis-cli -h {node.address} -p 16379 PING", check=False).stdout == ""
-            )
+        verify_only_nodes_are_admitted(*(node.address for node in cluster.lab.nodes))
+
+        extended.n1.run(["crm_attribute", "--node", "n4", "--name", "redis-address", "--update", address])
+        cluster.wait(
+            lambda: f"master_host:{address}" in extended.n1.output(f"{ADMIN_CLI} -p 16379 INFO replication"),
+            120,
+            "n1 replicates from the new address",
+        )
+        verify_only_nodes_are_admitted(address)
