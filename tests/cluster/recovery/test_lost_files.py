@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Files are deleted or cut short under running servers. That is reported and repaired, and a stop loses no key."""
 
+import time
+
 import pytest
 
 from cluster.helpers.findings import remedy_commands, report, wait_finding
@@ -10,6 +12,7 @@ from valkey import named
 
 pytestmark = [pytest.mark.profiles("durable"), pytest.mark.topologies("disks")]
 WRITES = 20
+CHECKPOINTS_S = 7  # For so long after a write, redis-watch may still store its position.
 AOF = f"{DATA}/appendonlydir"
 STATE = "/var/lib/redis-ha/redis/redis"
 LOSSES = {
@@ -69,12 +72,16 @@ def test_lost_files_are_reported_and_written_again(cluster, ledger, kind, where)
     assert_nothing_lost(cluster, ledger)
 
 
-def test_garbage_before_intact_watermarks_does_not_stop_the_writes(cluster, ledger):
+@pytest.mark.parametrize("options", ["", "conv=notrunc"])
+def test_garbage_in_the_watermark_file_of_an_idle_cluster_ends_no_epoch(cluster, ledger, options):
     """The first bytes of the file tell the gate which epochs have ended."""
-    with ledger.writing():
-        for node in cluster.lab.nodes:
-            node.run(f"echo garbage | dd of={STATE}/watermark conv=notrunc")
-        ledger.wait_writes(WRITES)
+    cluster.discard_after_test()
+    time.sleep(CHECKPOINTS_S)
+    for node in cluster.lab.nodes:
+        node.run(f"echo garbage | dd of={STATE}/watermark {options}")
+    for node in cluster.lab.nodes:
+        cluster.wait(lambda node=node: node.run(f"! grep -q garbage {STATE}/watermark"), 20, "the bytes are replaced")
+    ledger.write(WRITES)
     ledger.verify()
 
 
