@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A replica whose requests the primary rejects is shown as disconnected, although Valkey 9 reports a sync."""
 
+from cluster.helpers.findings import finding_ids
 from cluster.helpers.users import ADMIN
+from valkey import SERVER
 
 
 def test_a_replica_that_may_not_synchronize_is_disconnected(cluster):
@@ -9,7 +11,11 @@ def test_a_replica_that_may_not_synchronize_is_disconnected(cluster):
 
     def is_still_disconnected():
         down_s = int(cluster.info(replica).get("master_link_down_since_seconds", -1))
-        return down_s >= 5 and cluster.attributes("redis-status")[replica] == "disconnected"
+        status = cluster.attributes("redis-status")[replica]
+        # Redis repeats its request without a pause. That can count as failing full syncs, which are then postponed.
+        if SERVER == "redis" and status == "waiting":
+            return "full-sync-failed" in finding_ids(cluster, primary)
+        return down_s >= 5 and status == "disconnected"
 
     cluster.redis(primary, "ACL", "SETUSER", ADMIN, "-psync", "-sync")
     try:
