@@ -230,7 +230,7 @@ def test_backup_is_restored_into_another_cluster(cluster, make_backup, pytestcon
     """The other cluster is empty and has a different password."""
     path = make_backup("n1")
     keys = int(cluster.via_vip_retrying("DBSIZE"))
-    shutil.copy(f"/proc/{cluster.node('n1').pid}/root{path}", tmp_path / "backup.rdb")
+    shutil.copy(f"/proc/{cluster.node('n1').pid}/root{named(path)}", tmp_path / "backup.rdb")
     with undeployed_cluster(pytestconfig, "other") as other:
         other.example.deploy("pcs")
         other.wait_healthy()
