@@ -48,6 +48,7 @@ class Lab:
         patience=0.0,
         token=1,
         transport="knet",
+        realtime=True,
         data_disks=False,
         systemd=False,
         proxies=0,
@@ -66,6 +67,7 @@ class Lab:
         patience: minimum timeout of wait() in seconds, for tests on busy machines.
         token: corosync's token timeout in seconds.
         transport: corosync's transport, knet or udpu.
+        realtime: corosync runs at real-time priority, as it does by default.
         data_disks: a power failure discards unsynced data of Redis and the agents. This needs loop devices.
             With "stallable", Node.disks_stalled() works too, but each sync takes longer.
         systemd: boot the nodes with the host's systemd. This needs cgroup2.
@@ -99,6 +101,7 @@ class Lab:
             "layers": LAYERS,
             "token_ms": round(token * 1000),
             "transport": transport,
+            "realtime": realtime,
             "data_disks": data_disks,
             "systemd": systemd,
             "routed": routed,

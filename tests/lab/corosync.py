@@ -38,7 +38,7 @@ quorum {{
 {quorum}}}
 nodelist {{
 {nodes}}}
-"""
+{system}"""
 
 NODE = """    node {{
 {name}        nodeid: {id}
@@ -65,6 +65,7 @@ def conf(config):
         name=config["name"],
         quorum=quorum,
         nodes=nodes,
+        system="" if config["realtime"] else "system {\n    sched_rr: no\n}\n",
         token=config["token_ms"],
         transport=config["transport"],
         cipher="aes256" if is_encrypted else "none",

@@ -29,7 +29,8 @@ STANDBY_USER, STANDBY_PASSWORD = "standby", "of the other site"
 
 @contextmanager
 def new_site(config, name, profile):
-    with new_lab(config, name, token=TOKEN) as lab:
+    """Six Corosyncs at real-time priority would starve the other daemons on two cores."""
+    with new_lab(config, name, token=TOKEN, realtime=False) as lab:
         cluster = ProfileCluster(lab, profile)
         cluster.wait_healthy()
         yield cluster
