@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A replica whose requests the primary rejects is shown as disconnected, although Valkey 9 reports a sync."""
 
-from cluster.helpers.findings import finding_ids
+from cluster.helpers.findings import report
 from cluster.helpers.users import ADMIN
 from valkey import SERVER
 
@@ -14,7 +14,8 @@ def test_a_replica_that_may_not_synchronize_is_disconnected(cluster):
         status = cluster.attributes("redis-status")[replica]
         # Redis repeats its request without a pause. That can count as failing full syncs, which are then postponed.
         if SERVER == "redis" and status == "waiting":
-            return "full-sync-failed" in finding_ids(cluster, primary)
+            causes = {(each["id"], each["node"]): str(each) for each in report(cluster, primary)["findings"]}
+            return "NOPERM" in causes.get(("full-sync-failed", replica), "")
         return down_s >= 5 and status == "disconnected"
 
     cluster.redis(primary, "ACL", "SETUSER", ADMIN, "-psync", "-sync")
