@@ -15,7 +15,7 @@
 #include <string.h>
 
 constexpr int SPARE_DIVISOR = 128; /* As in hold.lua. */
-/* `show sess` prints up to 400 bytes for each client, and the template allows 65,536 of those. */
+/* `show sess` prints a line for each client. This is 1 kB for each of the template's 65,536. */
 constexpr int REPLY_MAX = 64 * 1024 * 1024;
 constexpr int CONNECT_WAIT_MS = 5; /* The retry interval while the socket's backlog is full. */
 

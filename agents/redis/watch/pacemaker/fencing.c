@@ -53,7 +53,7 @@ static void on_history_read(void *data, int rc)
     if (awaits_fencing || ring_age_ms < HISTORY_MS)
         loop_timer_start(monitor->timer, POLL_MS);
     else if (rc)
-        log_warning("cannot read the fencing history: %s; this server may be promoted although its "
+        log_warning("cannot read the fencing history: %s; this server may be promoted even if its "
                     "node is about to be fenced",
                     monitor->failure);
 }
