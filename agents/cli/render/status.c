@@ -234,11 +234,17 @@ static void print_findings(FILE *out, const struct view *view)
     }
 }
 
-/* Prints the first finding in full, and the essentials of those that fit. It lists the others. */
-static void print_condensed_findings(FILE *out, const struct view *view, int lines_left)
+/* The findings of a screen that is short of room. */
+struct condensed {
+    const char *text;
+    const char *omitted; /* The IDs of those that do not fit */
+    size_t omitted_count;
+};
+
+/* Takes the first finding in full, and the essentials of the others that fit. */
+static struct condensed condense(const struct view *view, int lines_left, bool is_spaced)
 {
-    const char *omitted = "";
-    size_t omitted_count = 0;
+    struct condensed screen = {.text = "", .omitted = ""};
     struct group group;
 
     for_each_finding (finding, view->findings) {
@@ -251,18 +257,32 @@ static void print_condensed_findings(FILE *out, const struct view *view, int lin
             continue;
         print_group(draft_open(&draft), &group, view->tool, !is_first);
         text = draft_close(&draft);
+        if (!is_spaced)
+            text += strspn(text, "\n");
         /* The last line is needed for the list. */
         if (is_first || count_lines(text) < lines_left) {
-            fputs(text, out);
+            screen.text = text_format("%s%s", screen.text, text);
             lines_left -= count_lines(text);
             continue;
         }
-        omitted = text_format("%s%s; ", omitted, finding_table[finding->id].id);
-        omitted_count++;
+        screen.omitted = text_format("%s%s; ", screen.omitted, finding_table[finding->id].id);
+        screen.omitted_count++;
     }
-    if (strlen(omitted) > OMITTED_WIDTH)
-        omitted = text_format("%zu other findings; ", omitted_count);
-    print_labelled(out, "More", text_format("%ssee `redis-ha --all`", omitted), "");
+    return screen;
+}
+
+/* An empty line precedes each finding, unless those lines would displace one. */
+static void print_condensed_findings(FILE *out, const struct view *view, int lines_left)
+{
+    struct condensed screen = condense(view, lines_left, true);
+    struct condensed tight = condense(view, lines_left, false);
+
+    if (tight.omitted_count < screen.omitted_count)
+        screen = tight;
+    if (strlen(screen.omitted) > OMITTED_WIDTH)
+        screen.omitted = text_format("%zu other findings; ", screen.omitted_count);
+    fputs(screen.text, out);
+    print_labelled(out, "More", text_format("%ssee `redis-ha --all`", screen.omitted), "");
 }
 
 /* ---- The summary of a healthy cluster ---- */

@@ -679,8 +679,6 @@ def test_the_interim_primary_waits_for_a_replica_with_a_wrong_setting(interim):
     write_without_n2(interim)
     lab.node("n1").power_off()
     lab.clear()
-    await_interim_primary(interim, "replica-auth-failed")  # A third finding may only be named.
-    texts = "The password of n2 differs", "redis-ha restart n2"
-    screen = wait_for_screen(lab, "n3", "replica-auth-failed", *texts, options=["--all"])
+    screen = await_interim_primary(interim, "The password of n2 differs", "redis-ha restart n2")
     run_as_printed(lab, remedy(screen, ACTION, "replica-auth-failed"), "n3")
     assert_last_write_is_served(interim)
