@@ -436,7 +436,8 @@ def test_redis_fails_to_start_on_the_awaited_node(filled):
     filled.pcs("resource", "disable", "redis-clone", "--wait=60")
     filled.node("n1").run("chmod 0 /var/lib/redis/dump.rdb")
     filled.pcs("resource", "enable", "redis-clone")
-    status = wait_for_screen(filled, "n2", "redis-failed", "DOWN", "Redis is not running on n1:", "Permission denied")
+    cause = "Redis is not running on n1:", "cannot read", "/var/lib/redis/dump.rdb"
+    status = wait_for_screen(filled, "n2", "redis-failed", "DOWN", *cause)
     filled.node("n1").run("chmod 660 /var/lib/redis/dump.rdb")
     run_as_printed(filled, remedy(status, ACTION, "redis-failed"))
     assert_serves(filled, KEYS)
