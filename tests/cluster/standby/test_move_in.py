@@ -79,6 +79,8 @@ def test_another_server_moves_in_from_this_one(cluster, old, pytestconfig, repor
     servers = [server for server in pytestconfig.getoption("--server") if "valkey" in server.name]
     if not servers:
         pytest.skip("needs Valkey as --server")
+    if tuple(map(int, old.info("redis_version").split("."))) >= (7, 3):
+        pytest.skip("Valkey reads the data of Redis only up to 7.2")
     cluster.discard_after_test()
     for node in cluster.lab.nodes:
         copy_server(node, servers[0])
