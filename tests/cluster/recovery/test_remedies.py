@@ -462,7 +462,7 @@ def test_the_rdb_file_of_the_last_primary_is_damaged_after_an_outage(filled):
     save(filled, "n1")
     filled.wait_replicated()
     for name in ("n2", "n3"):
-        filled.redis(name, "SAVE")
+        save(filled, name)
     filled.node("n1").run("truncate -s -8 /var/lib/redis/dump.rdb && printf checksum >>/var/lib/redis/dump.rdb")
     power_cycle_all(filled, ("n2", "n3", "n1"))
     move_aside_as_advised(filled, "dump.rdb")
