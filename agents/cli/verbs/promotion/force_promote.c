@@ -312,6 +312,8 @@ static int promote(const struct promotion *promotion, struct report *report)
                         report->primary, target);
     printf("%s is now the primary, with %s.\n", target,
            format_keys(report_find(report, target)->keys));
+    /* The state is UNKNOWN until HAProxy's attribute arrives, which is dampened. */
+    (void)cli_wait_writable(resource, CLI_SETTLE_MS);
     return cli_print_state(resource, SETTLE_MS);
 }
 
