@@ -4,7 +4,7 @@
 The nodes have no sshd, so Ansible's `ssh` is a script that enters their namespaces. They share
 Debian's packages with the host, so only the package of the agents is installed.
 
-The control node and all nodes share one machine's CPUs. PYTHON, CONFIG, TUNER and `spare_apt` halve
+The control node and all nodes share one machine's CPUs. CONFIG, TUNER and `spare_apt` reduce
 the CPU time of a run, without changing which tasks run or what they do.
 """
 
@@ -32,12 +32,6 @@ pid=$(sed -n "s/.*\"$node\": \([0-9][0-9]*\).*/\1/p" {state})
 [ -n "$pid" ] || {{ echo "ssh: connect to host $1 port 22: No route to host" >&2; exit 255; }}
 exec env HOME=/tmp nsenter -t "$pid" -m -u -i -n -p -- setpriv --pdeathsig KILL sh -c "$2"
 """
-
-# Each module would compile the copy of module_utils that comes with it. This uses the installed one.
-PYTHON = (
-    "/usr/bin/python3 -c"
-    """ 'import sys, ansible.module_utils; del sys.modules["ansible"]; exec(sys.stdin.buffer.read())'"""
-)
 
 CONFIG = """
 [defaults]
@@ -100,7 +94,7 @@ class Playbook:
             "ANSIBLE_REMOTE_TMP": "/tmp/ansible",
         }
         self.variables = {
-            "ansible_python_interpreter": PYTHON,
+            "ansible_python_interpreter": "/usr/bin/python3",
             "redis_ha_profile": "fast",
             "redis_ha_vip": f"{self.vip}/24",
             "redis_ha_password": PASSWORD,
