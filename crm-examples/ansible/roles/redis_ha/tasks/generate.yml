@@ -5,7 +5,9 @@
   register: redis_ha_machine
   check_mode: false
   changed_when: false
-  when: redis_ha_node.resource == '' and redis_ha_node.votes and redis_ha_node.name not in redis_ha_voters
+  when:
+    - redis_ha_node.resource == ''
+    - redis_ha_node.votes > 0 and redis_ha_node.name not in redis_ha_voters
 
 # Setup derives maxmemory from the node on which it runs.
 - name: Choose the smallest server

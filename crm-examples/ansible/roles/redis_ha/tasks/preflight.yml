@@ -82,7 +82,7 @@
     files: [dir, dbfilename, appenddirname, appendfilename]
     listeners: [bind, port, tls-port, tls-replication]
     credentials: [requirepass, user default, aclfile, masterauth, masteruser, primaryauth, primaryuser]
-    refused: "{{ redis_ha_directives | intersect(files + listeners + credentials) }}"
+    refused: "{{ redis_ha_directives | select('in', files + listeners + credentials) | list }}"
   when: refused != []
 
 - name: Refuse a user whose password YAML has taken for a comment
@@ -111,7 +111,7 @@
     outline: "{{ redis_ha_config.directives | default([]) | join(',') }}"
     later: "{{ outline.partition('include ' ~ redis_ha_settings_file ~ ',') | last | lower | split(',') }}"
     overridden: >-
-      {{ redis_ha_directives | intersect(later) | difference(repeatable) }}
+      {{ redis_ha_directives | select('in', later) | reject('in', repeatable) | list }}
   when: overridden != []
 
 - name: Check the settings against synchronous mode
