@@ -66,7 +66,7 @@
   ansible.builtin.fail:
     msg: >-
       {{ (redis_ha_setup.stderr or redis_ha_setup.msg)
-         | regex_replace('run:\\nredis-ha setup .*', 'set redis_ha_profile to standard.') }}
+         | regex_replace('run:\nredis-ha setup .*', 'set redis_ha_profile to standard.') }}
   when: redis_ha_setup.rc != 0
 
 - name: Protect an existing HAProxy
