@@ -7,6 +7,7 @@ import time
 from types import SimpleNamespace
 
 NEW_KEY = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes")
+CA_USAGE = "keyUsage=critical,keyCertSign,cRLSign"
 
 
 class Authority:
@@ -15,7 +16,7 @@ class Authority:
     def __init__(self, directory, name="ca"):
         self.directory, self.name = directory, name
         self.file = directory / f"{name}.crt"
-        self._request(name, "-days", "30", "-addext", "keyUsage=critical,keyCertSign,cRLSign")
+        self._request(name, "-days", "30", "-addext", CA_USAGE)
 
     def _request(self, name, *options):
         crt, key = (self.directory / f"{name}.{end}" for end in ("crt", "key"))
@@ -58,7 +59,7 @@ def issue(authority, name, usage="serverAuth,clientAuth", days=(-1, 30), is_ca=F
     """Returns the PEM text of a new certificate and of its key. `days` are relative to now."""
     directory = authority.directory
     dates = [time.strftime("%y%m%d%H%M%SZ", time.gmtime(time.time() + day * 86400)) for day in days]
-    extensions = "basicConstraints=CA:TRUE" if is_ca else f"extendedKeyUsage={usage}"
+    extensions = f"basicConstraints=critical,CA:TRUE\n{CA_USAGE}" if is_ca else f"extendedKeyUsage={usage}"
     (directory / "index").write_text("")
     (directory / "openssl.cnf").write_text(
         "[ca]\ndefault_ca=test\n[test]\ndatabase=index\nnew_certs_dir=.\nrand_serial=yes\n"
