@@ -277,7 +277,7 @@ static void print_condensed_findings(FILE *out, const struct view *view, int lin
     struct condensed screen = condense(view, lines_left, true);
     struct condensed tight = condense(view, lines_left, false);
 
-    if (tight.omitted_count < screen.omitted_count)
+    if (!str_eq(tight.omitted, screen.omitted))
         screen = tight;
     if (strlen(screen.omitted) > OMITTED_WIDTH)
         screen.omitted = text_format("%zu other findings; ", screen.omitted_count);
