@@ -21,7 +21,7 @@ def use_another_password(node):
 
 def first_block(screen):
     """Returns the lines of the first finding."""
-    found = re.search(r"^  Finding .*?(?=\n\n|\Z)", screen, re.M | re.S)
+    found = re.search(r"^  Finding .*?(?=\n\n|\n  Finding |\Z)", screen, re.M | re.S)
     return found[0] if found else ""
 
 
