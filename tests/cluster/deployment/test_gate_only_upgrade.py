@@ -4,7 +4,6 @@
 One client writes through the virtual IP, and another through Sentinel.
 """
 
-import subprocess
 import time
 
 from cluster.helpers.clients import PROGRAMS, SentinelClient
@@ -12,18 +11,11 @@ from cluster.helpers.faults import crash
 from cluster.helpers.findings import report, wait_finding
 from cluster.helpers.labs import new_lab
 from cluster.helpers.setup_cluster import TOKEN, ProfileCluster
+from cluster.helpers.stored import install_build
 from cluster.helpers.synchronous_kit import wait_counted
 from documents import commands
 
 FIREWALL = "table ip wall {{ chain input {{ type filter hook input priority 0; ip saddr {} tcp dport 16379 drop; }}; }}"
-
-
-def install(node, build):
-    """Renames each new file over the old one, as dpkg does."""
-    archive = subprocess.run(["tar", "--create", "--directory", build, "usr"], capture_output=True, check=True).stdout
-    with node.popen(["tar", "--extract", "--no-overwrite-dir", "--directory", "/"], stdin=subprocess.PIPE) as tar:
-        tar.communicate(archive, timeout=120)
-    assert tar.returncode == 0
 
 
 def test_the_upgrade_disconnects_nobody_and_gate_only_then_covers_all(pytestconfig, stored_release, tmp_path):
@@ -43,7 +35,7 @@ def test_the_upgrade_disconnects_nobody_and_gate_only_then_covers_all(pytestconf
         with cluster.observer() as observer:
             for node in lab.nodes:
                 wait_for_writes()
-                install(node, pytestconfig.getoption("--install-dir"))
+                install_build(node, pytestconfig.getoption("--install-dir"))
                 node.run(f"redis-ha restart --updated {node.name}", timeout=300)
                 if node.name == "n2":
                     crash(cluster, wait_counted(cluster))

@@ -1,12 +1,21 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Gives a cluster a past, so that its nodes store what those of a user would."""
+"""Gives a cluster a past, so that its nodes store what those of a user would, and upgrades its nodes."""
 
 import json
+import subprocess
 
 from cluster.helpers.backup_kit import BACKUPS, LONG
 from cluster.helpers.outages import grow_to
 
 KEYS_IN_BACKUP, KEYS = 100, 150
+
+
+def install_build(node, build):
+    """Renames each new file over the old one, as dpkg does."""
+    archive = subprocess.run(["tar", "--create", "--directory", build, "usr"], capture_output=True, check=True).stdout
+    with node.popen(["tar", "--extract", "--no-overwrite-dir", "--directory", "/"], stdin=subprocess.PIPE) as tar:
+        tar.communicate(archive, timeout=120)
+    assert tar.returncode == 0
 
 
 def history(cluster):
