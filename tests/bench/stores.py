@@ -88,6 +88,7 @@ class Fast(Profile):
 class Durable(Profile):
     def __init__(self, lab):
         super().__init__(site_outage.DiskCluster(lab))
+        self.port = self.cluster.redis_port
 
     def ready(self):
         """Waits until all servers are healthy, and returns the primary's node."""

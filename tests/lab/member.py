@@ -30,7 +30,7 @@ SLOW_FSYNC_SOURCE, SLOW_FSYNC = Path(__file__).with_name("slow_fsync.c"), "/usr/
 class Member:
     """The base class of Node and Client."""
 
-    name = address = None
+    name = address = pid = None
 
     def command(self, cmd):
         """Returns the host command line that runs a short-lived `cmd` here with little overhead."""
@@ -82,6 +82,16 @@ class Member:
         """Starts a command here, and returns its subprocess.Popen."""
         return subprocess.Popen(self.lasting_command(cmd), env=self.environment(env), **options)
 
+    @contextmanager
+    def network(self):
+        """The sockets that the calling thread creates in this context are this member's for good."""
+        with open("/proc/thread-self/ns/net") as own, open(f"/proc/{self.pid}/ns/net") as members:
+            kernel.setns(members)
+            try:
+                yield
+            finally:
+                kernel.setns(own)
+
 
 class Client(Member):
     """A host outside the cluster. It can connect to every node, and shares the host's files and PIDs."""
@@ -92,25 +102,18 @@ class Client(Member):
         self.lab, self.address = lab, config["client"]
         self.mark = launch.mark(config)
 
+    @property
+    def pid(self):
+        """The host PID of a process in the client's namespaces."""
+        return self.lab.state_dir.require_state()["client"]
+
     def command(self, cmd):
-        pid = self.lab.state_dir.require_state()["client"]
-        return ["nsenter", "-t", str(pid), "-n", "-m", "-u", f"--wdns={os.getcwd()}", "--", *_argv(cmd)]
+        return ["nsenter", "-t", str(self.pid), "-n", "-m", "-u", f"--wdns={os.getcwd()}", "--", *_argv(cmd)]
 
     def environment(self, env=None):
         """Returns the caller's environment, plus the mark by which `lab down` finds the process."""
         key, _, value = self.mark.partition("=")
         return dict(os.environ, **(env or {}), **{key: value})
-
-    @contextmanager
-    def network(self):
-        """The sockets that the calling thread creates in this context are the client's for good."""
-        pid = self.lab.state_dir.require_state()["client"]
-        with open("/proc/thread-self/ns/net") as own, open(f"/proc/{pid}/ns/net") as clients:
-            kernel.setns(clients)
-            try:
-                yield
-            finally:
-                kernel.setns(own)
 
 
 class Node(Member):

@@ -59,10 +59,10 @@ def boot(lab, absent=None):
 
 
 def wait_majority_listens(lab, port):
-    """Returns the time at which the servers of most nodes accept connections."""
+    """Returns the time at which the servers of most nodes accept connections from their own node."""
 
     def listens(node):
-        with suppress(OSError), lab.client.network(), socket.create_connection((node.address, port), timeout=0.1):
+        with suppress(OSError), node.network(), socket.create_connection((node.address, port), timeout=0.1):
             return True
         return False
 
