@@ -33,7 +33,7 @@ from cluster.helpers.site_outage import (
     wait_ok,
 )
 from cluster.helpers.synchronous_kit import lagging, wait_counted
-from cluster.helpers.users import ADMIN_AUTH, with_one_password
+from cluster.helpers.users import ADMIN_AUTH, CLIENT_AUTH, with_one_password
 from observer.resp import Refused
 
 MAXMEMORY = 32 << 20
@@ -61,16 +61,18 @@ class AclCluster(DiskCluster):
             ]
         )
         lines = lines.replace("HASH", sha256(self.password.encode()).hexdigest()).replace("PASSWORD", self.password)
-        self.pcs("resource", "disable", "redis-clone", "--wait=60")
+        self.pcs("resource", "disable", "sentinel-clone", "redis-clone", "--wait=60")
         for node in lab.nodes:
             node.write(CONF, with_one_password(node.read(CONF), None) + lines, 0o640, "root:redis")
             node.write(AUTH, f"username ha\npassword {self.password}\n", 0o600)
+            node.write(CLIENT_AUTH, f"username sentinel\npassword {self.password}\n", 0o600)
             node.run(["rm", ADMIN_AUTH])
         self.forget_admin()
         self.login = ("--user", "test")
         self.pcs("resource", "update", "redis", f"auth_file={AUTH}")
-        self.pcs("resource", "enable", "redis-clone")
+        self.pcs("resource", "enable", "sentinel-clone", "redis-clone")
         wait_counted(self)
+        wait_ok(self)
 
     def _cli(self, host, port, args, password=True):
         return super()._cli(host, port, (*self.login, *args), password)
