@@ -1147,6 +1147,10 @@ static void report_reason(const char *name, char *reason)
     X(bound_to_foreign_address, OK, "foreign-address | foreign-address-bound bind=::1", \
       facts.foreign[facts.foreign_count++] = (struct facts_foreign){"web", "192.0.2.30"}; \
       report(n3, "running-bind=::1 -192.0.2.30")) \
+    X(filtered_port_bound_to_foreign_address, OK, \
+      "foreign-address | foreign-address-bound is_filtered=yes", \
+      enable_gates(); report(n2, "direct.count=0"); report(n3, "running-bind=::1 -192.0.2.30"); \
+      facts.foreign[facts.foreign_count++] = (struct facts_foreign){"web", "192.0.2.30"}) \
     X(overcommit, OK, "overcommit-disabled", report(n3, "overcommit=0")) \
     X(unknown_output, OK, "server-output-unknown", report(n3, "misread=its `log-format`")) \
     X(no_landlock, OK, "sandbox-incomplete lacks_landlock=yes lacks_seccomp=", \

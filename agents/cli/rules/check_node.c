@@ -296,7 +296,8 @@ static void check_foreign_bind(const struct facts *facts, const struct facts_nod
     if (foreign.count)
         finding_set(
             set_redis_cli(findings_add(findings, FINDING_FOREIGN_ADDRESS_BOUND, node->name), node),
-            "bind", text_join(&own, " "), "addresses", format_list(&foreign));
+            "bind", text_join(&own, " "), "addresses", format_list(&foreign), "is_filtered",
+            finding_flag(facts->wants_gate_only));
 }
 
 /* ---- The machine ---- */

@@ -46,6 +46,7 @@ static const struct {
     {"backup", "if a backup may contain the lost writes", nullptr},
     {"blocks_failover", "if there is a primary, unless Redis has requires=quorum", nullptr},
     {"file", "if the file is known", nullptr},
+    {"is_filtered", "with gate_only", "otherwise"},
     {"is_rewrite", "if an AOF rewrite has failed", "otherwise"},
     {"lines", "if a line can save the setting", "otherwise"},
     {"needs_full_sync", "if the file is `rejected-writes`", nullptr},
