@@ -738,6 +738,13 @@ static void report_reason(const char *name, char *reason)
       "synchronous-replicas-missing required=1 | redis-stopped | redis-stopped", \
       enable_gates(); n2->redis.gate.linked = 0; stop_redis(n1); stop_redis(n3); \
       fail_two_probes()) \
+    X(turned_on_without_replicas, DOWN, \
+      "synchronous-replicas-missing required=1 | redis-stopped | redis-stopped", \
+      enable_gates(); n2->redis.gate.state = GATE_STANDBY; stop_redis(n1); stop_redis(n3)) \
+    X(haproxy_bypasses_blocked_gate, DOWN, \
+      "synchronous-replicas-missing | synchronous-pending nodes=n2 | redis-stopped | redis-stopped", \
+      enable_gates(); n2->redis.gate.linked = 0; stop_redis(n1); stop_redis(n3); \
+      n2->bypasses_gate = true) \
     X(gate_stalled, DOWN, "synchronous-stalled port=6379", \
       enable_gates(); n2->redis.gate.state = GATE_STALLED; fail_two_probes()) \
     X(reply_held_long, DOWN, "synchronous-stalled", \

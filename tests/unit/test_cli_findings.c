@@ -719,6 +719,8 @@ static void synchronous_mode_is_shown_as_on_only_if_it_is(void **unused)
                     "redis_ha_gate_held_seconds_total{resource=\"redis\",node=\"n2\"} 1.5\n");
     evaluate(haproxy_bypasses_gate);
     assert_contains(render(print_view_json), "\"synchronous\": false");
+    evaluate(haproxy_bypasses_blocked_gate);
+    assert_contains(render(print_view_json), "\"guarantee\": \"none\"");
     evaluate(gate_status_stale);
     assert_contains(render(print_view_json), "\"synchronous\": null");
     assert_null(strstr(render(print_one_resource_metrics), "\nredis_ha_synchronous"));

@@ -128,15 +128,15 @@ static enum synchronous_state requested_state(const struct facts *facts)
         return SYNCHRONOUS_REFUSED;
     if (facts_gate_is_unused(facts))
         return SYNCHRONOUS_NO_HAPROXY;
+    if (any_node(facts, facts_node_is_asynchronous))
+        return SYNCHRONOUS_TURNING_ON;
     if (!primary)
         return SYNCHRONOUS_BLOCKED;
     if (!gate)
         return SYNCHRONOUS_UNKNOWN;
-    if (gate->state == GATE_OFF)
-        return SYNCHRONOUS_TURNING_ON;
     if (gate->state != GATE_OPEN || facts_gate_is_waiting(facts))
         return SYNCHRONOUS_BLOCKED;
-    return any_node(facts, facts_node_is_asynchronous) ? SYNCHRONOUS_TURNING_ON : SYNCHRONOUS_ON;
+    return SYNCHRONOUS_ON;
 }
 
 enum synchronous_state facts_synchronous(const struct facts *facts)

@@ -26,21 +26,32 @@ static bool uses_gate(const struct facts *facts, const struct facts_node *node)
     return node->uses_gate;
 }
 
-/* A linked replica confirms nothing until a working ring has delivered its vote. */
+/*
+ * Only an active gate asks the replicas itself. Without one, a linked replica confirms nothing
+ * until a working ring has delivered its vote.
+ */
 static size_t count_confirming(const struct facts *facts)
 {
+    const struct gate_status *gate = facts_active_gate(facts);
     size_t count = 0;
 
+    if (gate)
+        return gate->linked;
     for_each_node (node, facts)
         count += facts_is_replicating(node) && node->redis.vote == REPORT_VOTE_COUNTS;
     return count;
 }
 
-static void report_missing_replicas(const struct facts *facts, size_t confirming,
-                                    const char *problem, struct findings *findings)
+static bool lacks_replicas(const struct facts *facts)
+{
+    return count_confirming(facts) < required_replicas(facts);
+}
+
+static void report_missing_replicas(const struct facts *facts, const char *problem,
+                                    struct findings *findings)
 {
     findings_add(findings, FINDING_SYNCHRONOUS_REPLICAS_MISSING, facts_primary(facts)->name,
-                 "confirming", format_integer((int64_t)confirming), "required",
+                 "confirming", format_integer((int64_t)count_confirming(facts)), "required",
                  format_integer((int64_t)required_replicas(facts)), "problem", problem);
 }
 
@@ -70,8 +81,8 @@ void rule_primary_gate(const struct facts *facts, struct findings *findings)
     if (!primary || primary->redis.is_hung)
         return;
     if (!gate) {
-        if (*list_nodes(facts, uses_gate) && count_confirming(facts) < required_replicas(facts))
-            report_missing_replicas(facts, count_confirming(facts), nullptr, findings);
+        if (*list_nodes(facts, uses_gate) && lacks_replicas(facts))
+            report_missing_replicas(facts, nullptr, findings);
         return;
     }
     if (gate->state == GATE_OFF || gate->state == GATE_REFUSED || facts_gate_is_unused(facts))
@@ -80,8 +91,8 @@ void rule_primary_gate(const struct facts *facts, struct findings *findings)
         findings_add(findings, FINDING_PRIMARY_NOT_ON_DISK, primary->name);
     else if (gate->state == GATE_FAILED)
         finding_escalate(report_failed_gate(primary, findings), SERVICE_DOWN);
-    else if (facts_active_gate(facts) && gate->linked < gate->required)
-        report_missing_replicas(facts, gate->linked, gate->problem, findings);
+    else if (lacks_replicas(facts))
+        report_missing_replicas(facts, gate->problem, findings);
     else if (!is_explained && facts_gate_is_waiting(facts))
         findings_add(findings, FINDING_SYNCHRONOUS_STALLED, primary->name, "host",
                      primary->redis.host, "port", format_integer(primary->redis.port), "slow_disks",
