@@ -133,6 +133,31 @@ static void a_hole_confirms_nothing_until_a_rewrite(void **state)
     assert_int_equal(watermark_read(fd).aof_base, 2);
 }
 
+/* Returns the bytes that the next sync reports while it runs. */
+static uint64_t next_syncing_bytes(void)
+{
+    struct gate_status status = {};
+
+    position.offset++;
+    gate_writer_request(writer, position.offset);
+    gate_writer_on_position(writer, &position, INT64_MAX);
+    assert_int_equal(gate_writer_update(writer), 0);
+    (void)usleep(2000); /* A sync of less than a millisecond reports nothing. */
+    gate_writer_describe(writer, &status);
+    assert_int_equal(event_base_loop(base, EVLOOP_ONCE), 0);
+    return status.syncing_bytes;
+}
+
+static void only_the_first_sync_after_a_rewrite_includes_the_old_files(void **state)
+{
+    assert_true(confirms(SIZE(WRITE), 0));
+    PUT("next", "");
+    PUT("aof.manifest", "file base seq 2 type b\nfile next seq 2 type i\n");
+    position.aof_written = position.aof_size = SIZE("");
+    assert_int_equal(next_syncing_bytes(), SIZE(WRITE));
+    assert_int_equal(next_syncing_bytes(), 0);
+}
+
 /* This process stands for the server, so it must have the last file open. */
 static void restart_gate(void)
 {
@@ -190,6 +215,7 @@ int main(void)
         TEST(a_missing_file_confirms_nothing),
         TEST(later_writes_do_not_hide_that_the_files_are_short),
         TEST(a_hole_confirms_nothing_until_a_rewrite),
+        TEST(only_the_first_sync_after_a_rewrite_includes_the_old_files),
         TEST(a_restarted_gate_notices_a_hole),
         TEST(a_new_aof_need_not_have_a_watermark_that_was_not_loaded),
         TEST(an_overwritten_watermark_file_ends_the_gate),

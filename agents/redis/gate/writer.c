@@ -55,14 +55,23 @@ static void record_duration(struct gate_writer *writer, int rc)
     writer->recent_sync_us = (writer->recent_sync_us * (weight - 1) + duration_us) / weight;
 }
 
-/* A rewrite syncs what it writes. */
-static uint64_t count_unsynced(const struct gate_writer *writer)
+static uint64_t bytes_between(int64_t from, int64_t to)
+{
+    return to > from ? (uint64_t)to - (uint64_t)from : 0;
+}
+
+/*
+ * Returns the bytes that the next sync may have to wait for. A rewrite syncs what it writes, but
+ * the first sync after it closes the old files, and the disk then frees them.
+ */
+static uint64_t count_syncing(const struct gate_writer *writer)
 {
     const struct barrier_position *position = &writer->request.position, *synced = &writer->synced;
-    bool has_same_base = position->aof_base_size == synced->aof_base_size;
-    int64_t from = has_same_base ? synced->aof_size : position->aof_base_size;
 
-    return position->aof_size > from ? (uint64_t)position->aof_size - (uint64_t)from : 0;
+    if (position->aof_base_size == synced->aof_base_size && position->aof_size >= synced->aof_size)
+        return bytes_between(synced->aof_size, position->aof_size);
+    return bytes_between(position->aof_base_size, position->aof_size) +
+           bytes_between(0, synced->aof_size);
 }
 
 static void on_finished(evutil_socket_t fd, short what, void *data)
@@ -98,7 +107,7 @@ int gate_writer_update(struct gate_writer *writer)
     writer->began_us = clock_us();
     if (writer->began_us > writer->ended_us + RETRY_US)
         writer->waited_us = 0;
-    writer->syncing_bytes = count_unsynced(writer);
+    writer->syncing_bytes = count_syncing(writer);
     job->request = writer->request;
     job->unloaded = writer->unloaded;
     job->next = writer->recorder.written;

@@ -41,7 +41,7 @@ struct gate_status {
     /* These are as in struct protocol_gate. */
     uint64_t ended, released_epoch, released_offset, watermark_epoch;
     bool syncs_aof; /* This is false for a gate of release 3.1.0, which reports none of the next. */
-    /* How long the disk has been at work on the present sync, and how much of the AOF that has. */
+    /* How long the disk has been at work on the present sync, and the bytes that it involves. */
     uint64_t syncing_ms, syncing_bytes;
     uint64_t syncs, synced_us; /* The completed syncs, and the sum of their durations. */
     uint64_t recent_sync_us;   /* A moving average of the last ones. */
