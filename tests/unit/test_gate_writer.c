@@ -156,6 +156,13 @@ static void only_the_first_sync_after_a_rewrite_includes_the_old_files(void **st
     position.aof_written = position.aof_size = SIZE("");
     assert_int_equal(next_syncing_bytes(), SIZE(WRITE));
     assert_int_equal(next_syncing_bytes(), 0);
+
+    PUT("larger", BASE WRITE);
+    PUT("aof.manifest", "file larger seq 3 type b\nfile last seq 3 type i\n");
+    position.aof_base_size = SIZE(WRITE);
+    position.aof_written = position.aof_size = SIZE(WRITE WRITE);
+    assert_int_equal(next_syncing_bytes(), SIZE("") + strlen(WRITE));
+    assert_int_equal(next_syncing_bytes(), 0);
 }
 
 /* This process stands for the server, so it must have the last file open. */
